@@ -19,8 +19,8 @@ fn the_cluster_does_what_scenarios_say() {
     assert!(!files.is_empty(), "no scenario found");
 }
 
-/// The only scenarios whose recorded traces may end in a violation: an unnoticed lie of a device, and a needless second fencing.
-const VIOLATING: [&str; 2] = ["lying-fence-device.scenario", "watchdog-of-a-returned-node.scenario"];
+/// The only scenario whose recorded trace may end in a violation: nobody can notice the lie of its device.
+const VIOLATING: &str = "lying-fence-device.scenario";
 
 /// What is wrong with a scenario.
 fn problem(path: &Path, update: bool) -> Option<String> {
@@ -32,7 +32,7 @@ fn problem(path: &Path, update: bool) -> Option<String> {
         Err(fault) => return Some(format!("{}: {fault}", path.display())),
     };
     let violation = played.text.lines().find(|line| line.contains("MUST NEVER HAPPEN"));
-    if let Some(line) = violation.filter(|_| !VIOLATING.iter().any(|name| path.ends_with(name))) {
+    if let Some(line) = violation.filter(|_| !path.ends_with(VIOLATING)) {
         return Some(format!("{}: {line}", path.display()));
     }
     let difference = played.difference(&text)?;

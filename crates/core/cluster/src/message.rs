@@ -386,6 +386,11 @@ impl Body {
         )
     }
 
+    /// Shows that its sender has seen the end of the round. Others can be sent while it is under way.
+    pub(crate) fn follows_round(&self) -> bool {
+        matches!(self, Body::Results(_) | Body::Execute { .. } | Body::Interlock(_) | Body::Idle { .. })
+    }
+
     /// Still matters after a join round, if it was not delivered before.
     pub(crate) fn outlives_round(&self) -> bool {
         !matches!(

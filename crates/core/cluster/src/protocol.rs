@@ -103,6 +103,8 @@ pub enum Feature {
     OwnWritesDoNotWin,
     /// A daemon that survives its fencing cancels the proof; [`Body::FenceWasLate`] restores it.
     FalseFencingIsNoProof,
+    /// The interlock remembers the ends of nodes across times without quorum, and a node that it has closed is down.
+    RememberedEnds,
 }
 
 impl Feature {
@@ -134,7 +136,7 @@ impl Feature {
             | Waits
             | HostChecks => 4,
             // 0.5.0
-            RevocationUntilDeparture | OwnWritesDoNotWin | FalseFencingIsNoProof => 5,
+            RevocationUntilDeparture | OwnWritesDoNotWin | FalseFencingIsNoProof | RememberedEnds => 5,
         };
         level >= first
     }

@@ -57,7 +57,13 @@ impl<J> Admission<J> {
     }
 
     /// See [`Gate::end_round`]. Also returns the jobs that were waiting: they never begin.
-    pub fn end_round(&mut self, own: u32, is_leaving: bool, policy: &impl Policy) -> (Summary, Vec<J>) {
+    pub fn end_round(
+        &mut self,
+        own: u32,
+        is_leaving: bool,
+        number: u64,
+        policy: &impl Policy,
+    ) -> (Summary, Vec<J>) {
         let waiting = std::mem::take(&mut self.waiting);
         waiting.iter().for_each(|it| self.gate.finished(&it.id, &it.resource, &it.host, Outcome::NotRun));
         let roles = self.gate.settled_roles(own);
@@ -78,7 +84,7 @@ impl<J> Admission<J> {
                 held.filter_map(|(it, role)| roles.get(&it).map(|now| (it, role.min(*now)))).collect();
         }
         self.confirmed = None;
-        (self.gate.end_round(own, is_leaving), waiting.into_iter().map(|it| it.job).collect())
+        (self.gate.end_round(own, is_leaving, number), waiting.into_iter().map(|it| it.job).collect())
     }
 
     /// K7: the number of members with which this daemon is to confirm the round now. `has_quorum`: of so many members.
@@ -191,9 +197,19 @@ impl<J> Admission<J> {
         self.waiting.extract_if(.., |it| is_empty && it.host == *guest).map(|it| it.job).collect()
     }
 
-    /// Somebody else may have given the resource this role, or a lower one, on that host.
-    pub fn revoke(&mut self, resource: &str, host: &Host, role: Role) {
+    /// K11: a member has got its storage back. Without a majority of the `nodes`, the other side may have fenced it, and counts
+    /// on that.
+    pub fn note_unfencing(&mut self, member: u32, nodes: usize) {
+        self.gate.overtake_fencings(|it| *it == Host::Node(member));
+        if self.gate.members().len() * 2 <= nodes {
+            self.held.clear();
+            self.gate.reopen_cut_off();
+        }
+    }
+
+    /// Somebody else may have given the resource this role, or a lower one, on these hosts.
+    pub fn revoke(&mut self, resource: &str, hosts: &[&Host], role: Role) {
         self.held.remove(resource);
-        self.gate.revoke(resource, host, role);
+        self.gate.revoke(resource, hosts, role);
     }
 }

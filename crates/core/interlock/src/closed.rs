@@ -67,7 +67,7 @@ impl Closed {
                 is_in_ring && saved.iter().all(|(id, _)| starts_without(resource, *id, policy))
             };
             for resource in inventory.resources.iter().filter(|it| is_doubted(it)) {
-                record.update(resource, Presence::without_proofs);
+                record.lose_proof(resource);
             }
             inventory
                 .migratable

@@ -1,12 +1,16 @@
-//! One daemon's gate: join rounds and trust (K6, K7), and the verdict on an order (K2, K5).
+//! One daemon's gate: trust (K7), evidence (K4), and the verdict on an order (K2, K5).
+
+mod round;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::ends::Ends;
 use crate::record::{Presence, Record, Standing, State};
-use crate::table::Table;
+use crate::table::{Fencing, Table};
 use crate::{Action, Closed, Gap, Host, Order, Outcome, Policy, Role, Waiver};
+pub use round::{Inventory, Summary};
 
 /// Begins with no knowledge.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -19,42 +23,17 @@ pub struct Gate {
     /// See [`Gate::pending`].
     pending: BTreeSet<u32>,
     table: Table,
-}
-
-/// What a member brings to a join round.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Summary {
-    is_trusted: bool,
-    table: Table,
-    /// The kernel's boot id.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub boot: Option<String>,
-    /// What this daemon's predecessor has saved, while that holds.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub closed: Option<Closed>,
-}
-
-impl Summary {
-    #[must_use]
-    pub fn is_trusted(&self) -> bool {
-        self.is_trusted
-    }
+    /// During a round, only those that its members have not borne out.
+    #[serde(default)]
+    ends: Ends,
+    /// See [`Inventory::number`].
+    #[serde(default)]
+    number: u64,
 }
 
 /// What a daemon that has survived its fencing knows of its host, and of the guests there.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remains(BTreeMap<Host, Record>);
-
-/// What a join round knows beside the summaries.
-#[derive(Clone, Debug, Default)]
-pub struct Inventory {
-    pub hosts: Vec<Host>,
-    /// Those with a limit.
-    pub resources: Vec<String>,
-    pub migratable: Vec<String>,
-    /// The cluster nodes that are in the membership, and run no daemon.
-    pub without_daemon: BTreeSet<u32>,
-}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
@@ -65,74 +44,6 @@ pub enum Verdict {
 }
 
 impl Gate {
-    /// K6: the round is over for the member `own`. Other nodes may have obeyed orders that it did not hear.
-    ///
-    /// `is_leaving`: it has asked to leave, so the others may have closed it without its knowledge.
-    pub fn end_round(&mut self, own: u32, is_leaving: bool) -> Summary {
-        self.trusted.retain(|id| *id == own && !is_leaving);
-        self.members.clear();
-        self.confirmed.clear();
-        self.pending.clear();
-        let is_trusted = self.is_trusted(own);
-        if !is_trusted {
-            let record = self.table.hosts.remove_entry(&Host::Node(own));
-            self.table = Table::default();
-            self.table.hosts.extend(record);
-        }
-        self.table.fencings.retain(|_, fencing| fencing.owner == own);
-        for (host, record) in &mut self.table.hosts {
-            record.keep_pending(|pending| pending.executor == own);
-            if !host.is_remote() && *host != Host::Node(own) && record.standing != Standing::Closed {
-                record.lose_proofs();
-            }
-        }
-        Summary { is_trusted, table: self.table.clone(), boot: None, closed: None }
-    }
-
-    /// K6: the gate that every member has after a join round.
-    #[must_use]
-    pub fn join(summaries: &BTreeMap<u32, &Summary>, inventory: &Inventory, policy: &impl Policy) -> Gate {
-        let trusted = || summaries.iter().filter(|(_, summary)| summary.is_trusted);
-        let mut table = match trusted().next() {
-            Some(_) => trusted().map(|(_, summary)| &summary.table).fold(Table::default(), Table::merge),
-            None => {
-                let saved = summaries.iter().filter_map(|(id, it)| Some((*id, it.closed.as_ref()?)));
-                let mut table = Table::unknown(inventory);
-                Closed::restore(&Vec::from_iter(saved), &mut table, inventory, policy);
-                table
-            }
-        };
-        for (id, summary) in summaries {
-            let host = Host::Node(*id);
-            let own = summary.table.hosts.get(&host).cloned();
-            let mut own = own.unwrap_or_else(|| Record::new(Standing::Open, Presence::UNKNOWN));
-            let arrivals = table.arrivals(&host, policy);
-            arrivals.iter().for_each(|resource| own.update(resource, Presence::without_proofs));
-            table.fencings.retain(|_, fencing| fencing.target != host);
-            // each member speaks for its own host; the others may remember more than a restarted daemon
-            let record = table.record(&host);
-            record.standing = Standing::Open;
-            record.pending.clear();
-            if record.boot.as_ref().zip(summary.boot.as_ref()).is_some_and(|(earlier, now)| earlier != now) {
-                // a migration may have arrived after the reboot
-                let ended = record.listed().into_iter();
-                let ended = ended.filter(|it| !arrivals.contains(it) && !inventory.migratable.contains(it));
-                ended.for_each(|resource| record.update(&resource, |_| Presence::UNKNOWN));
-            }
-            record.merge(&own, |others, own| own.or(others.without_proofs()));
-            (record.boot, record.is_off) = (summary.boot.clone(), false);
-        }
-        let (members, trusted) =
-            (summaries.keys().copied().collect(), trusted().map(|(id, _)| *id).collect());
-        for id in &inventory.without_daemon {
-            table.hosts.entry(Host::Node(*id)).and_modify(|record| record.is_off = false);
-        }
-        let is_unseen =
-            |id: &u32| table.hosts.get(&Host::Node(*id)).is_some_and(|it| it.standing == Standing::Unseen);
-        let pending = inventory.without_daemon.iter().copied().filter(is_unseen).collect();
-        Gate { members, trusted, confirmed: BTreeSet::new(), pending, table }
-    }
-
     /// The nodes that are in the membership without a daemon, and were never members. They can order nothing, so the round is
     /// whole without them; but they have no proofs.
     #[must_use]
@@ -208,7 +119,10 @@ impl Gate {
         let mut others = Vec::new();
         for resource in policy.counted_with(order.resource, role) {
             for (host, state) in self.unproven(resource, role, policy) {
-                if resource != order.resource || *host != order.host && !is_source(host, state) {
+                let is_waived = || state == State::Unknown && self.is_restart_despite(order, host, policy);
+                if resource != order.resource
+                    || *host != order.host && !is_source(host, state) && !is_waived()
+                {
                     others.push((
                         host.clone(),
                         if state == State::Unknown { Gap::Unknown } else { Gap::Claimed },
@@ -241,6 +155,26 @@ impl Gate {
         } else {
             Verdict::Admitted
         }
+    }
+
+    /// K12: the order restarts the resource where it ran before a maintenance, and this host cannot be probed since.
+    fn is_restart_despite(&self, order: &Order<'_>, host: &Host, policy: &impl Policy) -> bool {
+        let role = order.action.claims().filter(|_| matches!(order.action, Action::Start | Action::Promote));
+        let revoked = self.table.hosts.get(host).and_then(|it| it.revoked.get(order.resource));
+        role.zip(revoked).is_some_and(|(role, it)| {
+            role >= it.role
+                && it.homes.iter().any(|(home, held)| *home == order.host && role <= *held)
+                && (it.has_failed || policy.is_out_of_reach(host))
+        })
+    }
+
+    /// The hosts that have left or are out of reach, each with a resource of which nothing is known there.
+    pub fn unknown_on_absent(&self, policy: &impl Policy) -> impl Iterator<Item = (&Host, &str)> {
+        let is_meant = move |(host, it): &(&Host, &Record)| {
+            it.standing == Standing::Closed || policy.is_out_of_reach(host)
+        };
+        let hosts = self.table.hosts.iter().filter(is_meant);
+        hosts.flat_map(|(host, record)| record.unknown().map(move |it| (host, it)))
     }
 
     /// The hosts on which the resource may have this role.
@@ -305,13 +239,19 @@ impl Gate {
         }
     }
 
+    fn fencings_with_id(&mut self, id: &str) -> impl Iterator<Item = &mut Fencing> {
+        let all = self.table.fencings.iter_mut().chain(self.ends.fencings());
+        all.filter(move |(known, _)| *known == id).map(|(_, it)| it)
+    }
+
     /// To be called before [`Gate::fencing_finished`] if it is an administrator's word that the host is off and stays off.
     pub fn note_confirmation(&mut self, id: &str) {
-        self.table.fencings.entry(id.to_owned()).and_modify(|fencing| fencing.stays_off = true);
+        self.fencings_with_id(id).for_each(|it| it.stays_off = true);
     }
 
     /// To be called before [`Gate::fencing_finished`] if the fencing has left the host running.
-    pub fn note_survivors(&mut self, host: &Host) {
+    pub fn note_survivors(&mut self, id: &str, host: &Host) {
+        self.fencings_with_id(id).for_each(|it| it.keeps_running = true);
         let record = self.table.record(host);
         record.survivors.append(&mut record.claimed().map(str::to_owned).collect());
     }
@@ -322,8 +262,26 @@ impl Gate {
         hosts.flat_map(|(host, record)| record.survivors.iter().map(move |it| (host, it.as_str())))
     }
 
+    /// K11: the pending fencings of these hosts do not count if they only cut off storage.
+    pub(crate) fn overtake_fencings(&mut self, is_meant: impl Fn(&Host) -> bool) {
+        let all = self.table.fencings.iter_mut().chain(self.ends.fencings());
+        all.for_each(|(_, it)| it.is_overtaken |= is_meant(&it.target));
+    }
+
+    /// K11: the absent nodes that were only cut off from their storage have to be fenced anew.
+    pub(crate) fn reopen_cut_off(&mut self) {
+        self.overtake_fencings(|it| !it.is_remote());
+        self.ends.forget_cut_off();
+        for (_, record) in self.table.hosts.iter_mut().filter(|(host, it)| it.is_cut_off && !host.is_remote())
+        {
+            (record.standing, record.is_cut_off) = (Standing::Open, false);
+            record.lose_proofs();
+        }
+    }
+
     pub fn fencing_finished(&mut self, id: &str, succeeded: bool) {
-        if let Some(fencing) = self.table.fencings.remove(id).filter(|_| succeeded) {
+        self.ends.finish_fencing(id, succeeded);
+        if let Some(fencing) = self.table.fencings.remove(id).filter(|it| succeeded && it.counts()) {
             self.table.fenced(&fencing);
             self.remove_member(&fencing.target);
         }
@@ -383,8 +341,15 @@ impl Gate {
         }
     }
 
-    pub(crate) fn revoke(&mut self, resource: &str, host: &Host, role: Role) {
-        self.table.record(host).update(resource, |it| it.revoke(role));
+    pub(crate) fn revoke(&mut self, resource: &str, hosts: &[&Host], role: Role) {
+        let home = |(host, record): (&Host, &Record)| {
+            let is_claimed = |role: &Role| record.get(resource).of(*role) == State::Claimed;
+            Some((host.clone(), [Role::Promoted, Role::Active].into_iter().find(is_claimed)?))
+        };
+        let homes = Vec::from_iter(self.table.hosts.iter().filter_map(home));
+        for host in hosts {
+            self.table.record(host).revoke(resource, role, &homes);
+        }
     }
 
     /// Frees the memory of a deleted resource. A claim stays, in case the resource is created again.

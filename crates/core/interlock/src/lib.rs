@@ -2,12 +2,13 @@
 //!
 //! Each daemon has one [`Gate`], in memory, and changes it only on delivered messages. The gate keeps proofs of absence
 //! rather than a list of what runs, so lost knowledge forbids a start instead of allowing one. It sees neither the CIB nor
-//! plans. Comments cite the rules K1 to K9 of `docs/internals/interlock.md`; `tests/model` checks them on this code.
+//! plans. Comments cite the rules K1 to K12 of `docs/internals/interlock.md`; `tests/model` checks them on this code.
 
 #![warn(clippy::iter_over_hash_type)]
 
 mod admission;
 mod closed;
+mod ends;
 mod gate;
 mod host;
 mod policy;

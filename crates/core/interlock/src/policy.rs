@@ -33,4 +33,9 @@ pub trait Policy {
 
     /// The waiver for one resource, or the one that holds for all. The first is never less than the second.
     fn waiver(&self, resource: Option<&str>, host: &Host) -> Waiver;
+
+    /// Whether it is a remote host that the cluster may neither connect to nor fence.
+    fn is_out_of_reach(&self, _host: &Host) -> bool {
+        false
+    }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Action, Outcome, Role};
+use crate::{Action, Host, Outcome, Role};
 
 /// What is known of one role of a resource on a host. Where members disagree, the greater value holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -98,6 +98,17 @@ pub(crate) struct Pending {
     pub before: Option<Presence>,
 }
 
+/// K12: a proof that is missing only because of a maintenance.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Revoked {
+    /// The lowest role whose proof was revoked.
+    pub role: Role,
+    /// Where the resource ran then, and in which role.
+    pub homes: Vec<(Host, Role)>,
+    /// A probe has failed since.
+    pub has_failed: bool,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Record {
     pub standing: Standing,
@@ -115,6 +126,19 @@ pub(crate) struct Record {
     /// An administrator has confirmed that it stays off. That proves a resource absent once no migration can lead there.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_off: bool,
+    /// It was fenced from its storage, so its daemon may still act.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_cut_off: bool,
+    /// The last known number of the rounds with quorum that the node has stored, or 0.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub number: u64,
+    /// By resource.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub revoked: BTreeMap<String, Revoked>,
+}
+
+pub(crate) fn is_zero(number: &u64) -> bool {
+    *number == 0
 }
 
 impl Record {
@@ -127,7 +151,14 @@ impl Record {
             survivors: BTreeSet::new(),
             boot: None,
             is_off: false,
+            is_cut_off: false,
+            number: 0,
+            revoked: BTreeMap::new(),
         }
+    }
+
+    pub fn without_pending(&self) -> Record {
+        Record { pending: BTreeMap::new(), ..self.clone() }
     }
 
     pub fn empty() -> Record {
@@ -139,10 +170,32 @@ impl Record {
     }
 
     pub fn update(&mut self, resource: &str, change: impl FnOnce(Presence) -> Presence) {
-        match change(self.get(resource)) {
-            presence if presence == self.others => self.listed.remove(resource),
-            presence => self.listed.insert(resource.to_owned(), presence),
-        };
+        let before = self.get(resource);
+        let presence = change(before);
+        if presence == self.others {
+            self.listed.remove(resource);
+        } else {
+            self.listed.insert(resource.to_owned(), presence);
+        }
+        if presence != before {
+            self.revoked.remove(resource);
+        }
+    }
+
+    /// `homes`: see [`Revoked::homes`].
+    pub fn revoke(&mut self, resource: &str, role: Role, homes: &[(Host, Role)]) {
+        let before = self.get(resource);
+        self.update(resource, |it| it.revoke(role));
+        let is_revoked = |role: &Role| self.get(resource).of(*role) != before.of(*role);
+        if let Some(role) = [Role::Active, Role::Promoted].into_iter().find(is_revoked) {
+            self.revoked
+                .insert(resource.to_owned(), Revoked { role, homes: homes.to_vec(), has_failed: false });
+        }
+    }
+
+    pub fn lose_proof(&mut self, resource: &str) {
+        self.update(resource, Presence::without_proofs);
+        self.revoked.remove(resource);
     }
 
     /// Drops the entry of a deleted resource, unless that may still run.
@@ -157,6 +210,7 @@ impl Record {
         self.listed = kept.into_iter().map(|resource| (resource.to_owned(), self.get(resource))).collect();
         self.others = Presence::ABSENT;
         self.listed.retain(|_, presence| *presence != Presence::ABSENT);
+        self.revoked.retain(|resource, _| self.listed.contains_key(resource));
     }
 
     pub fn listed(&self) -> Vec<String> {
@@ -167,8 +221,14 @@ impl Record {
         self.listed.iter().filter(|(_, it)| it.0 > State::Unknown).map(|(resource, _)| resource.as_str())
     }
 
+    /// The listed resources of which nothing is known.
+    pub fn unknown(&self) -> impl Iterator<Item = &str> {
+        self.listed.iter().filter(|(_, it)| it.0 == State::Unknown).map(|(resource, _)| resource.as_str())
+    }
+
     pub fn lose_proofs(&mut self) {
         self.others = Presence::UNKNOWN;
+        self.revoked.clear();
         self.listed.retain(|_, presence| {
             *presence = presence.without_proofs();
             *presence != Presence::UNKNOWN
@@ -185,6 +245,9 @@ impl Record {
         self.standing = self.standing.max(other.standing);
         self.boot.take_if(|boot| Some(&*boot) != other.boot.as_ref());
         self.is_off &= other.is_off;
+        self.is_cut_off |= other.is_cut_off;
+        self.number = self.number.max(other.number);
+        self.revoked.retain(|resource, it| other.revoked.get(resource) == Some(it));
         self.survivors.extend(other.survivors.iter().cloned());
         for (resource, pending) in &other.pending {
             self.pending.entry(resource.clone()).or_default().extend_from_slice(pending);

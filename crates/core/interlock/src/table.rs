@@ -35,6 +35,18 @@ pub(crate) struct Fencing {
     /// It is an administrator's confirmation.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stays_off: bool,
+    /// It has only cut the target off from its storage.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_running: bool,
+    /// An unfencing may have made that worthless.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_overtaken: bool,
+}
+
+impl Fencing {
+    pub fn counts(&self) -> bool {
+        !(self.keeps_running && self.is_overtaken)
+    }
 }
 
 impl Table {
@@ -149,6 +161,7 @@ impl Table {
         let record = self.record(host);
         record.update(resource, |presence| presence.claim(role));
         record.pending.remove(resource);
+        record.revoked.remove(resource);
         record.is_off = false;
         for fencing in self.fencings.values_mut().filter(|it| it.target == *host && outlives_reset) {
             fencing.may_arrive.insert(resource.to_owned());
@@ -163,6 +176,9 @@ impl Table {
         }
         let Some(record) = self.hosts.get_mut(host) else { return };
         let Some(pending) = record.take_pending(resource, id) else { return };
+        if pending.action == Action::Probe && matches!(outcome, Outcome::Failed | Outcome::NoAnswer) {
+            record.revoked.get_mut(resource).into_iter().for_each(|it| it.has_failed = true);
+        }
         match outcome {
             Outcome::NoAnswer => {}
             Outcome::NotRun => record.update(resource, |presence| pending.before.unwrap_or(presence)),
@@ -178,15 +194,31 @@ impl Table {
         }
     }
 
+    /// K10: a node that is closed by this record has sent nothing that could still arrive.
+    pub fn close(&mut self, host: &Host, record: Record) {
+        Vec::from_iter(self.migrations.keys().cloned()).iter().for_each(|it| self.end_migrations(it, host));
+        self.hosts.insert(host.clone(), record);
+    }
+
     /// What a fencing that is ordered now will prove.
     pub fn fencing(&self, owner: u32, target: &Host, policy: &impl Policy) -> Fencing {
         let (may_arrive, may_leave) = (self.arrivals(target, policy), BTreeSet::new());
-        Fencing { owner, target: target.clone(), may_arrive, may_leave, stays_off: false }
+        Fencing {
+            owner,
+            target: target.clone(),
+            may_arrive,
+            may_leave,
+            stays_off: false,
+            keeps_running: false,
+            is_overtaken: false,
+        }
     }
 
-    pub fn fenced(&mut self, Fencing { target, may_arrive, may_leave, stays_off, .. }: &Fencing) {
+    pub fn fenced(&mut self, fencing: &Fencing) {
+        let Fencing { target, may_arrive, may_leave, stays_off, keeps_running, .. } = fencing;
         let record = self.record(target);
         record.standing = Standing::Closed;
+        record.is_cut_off = *keeps_running;
         record.is_off = *stays_off && !may_arrive.is_empty();
         record.clear_except(may_arrive.iter().map(String::as_str));
         record.pending.retain(|resource, _| may_arrive.contains(resource));

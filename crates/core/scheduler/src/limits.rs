@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::iso8601::Clock;
-use cib::value::Role;
+use cib::value::{Role, Score};
 
 use crate::actions::probe::is_probed_on;
 use crate::model::{Model, NodeId, PlanOptions, ResourceId};
@@ -37,6 +37,8 @@ pub struct ResourceLimits {
     pub is_bundled: bool,
     /// By [`NodeFacts::index`].
     probed: Vec<bool>,
+    /// The same for a location score of `-INFINITY`.
+    banned: Vec<bool>,
 }
 
 #[derive(Clone, Debug)]
@@ -46,11 +48,19 @@ pub struct NodeFacts {
     pub launcher: Option<String>,
     /// A remote node whose connection is disabled or deleted.
     pub is_disabled: bool,
+    /// A remote node whose connection is unmanaged or in maintenance.
+    pub is_unmanaged: bool,
+    /// Only `is-managed=false` makes it so: neither the node nor its connection is in maintenance.
+    pub is_only_unmanaged: bool,
 }
 
 impl ResourceLimits {
     pub fn is_probed_on(&self, node: &NodeFacts) -> bool {
         self.probed[node.index]
+    }
+
+    pub fn is_banned_on(&self, node: &NodeFacts) -> bool {
+        self.banned[node.index]
     }
 }
 
@@ -79,6 +89,10 @@ impl Limits {
             for (probed, node) in entry.probed.iter_mut().zip(&model.node_order) {
                 *probed = *probed || is_probed_on(&model, id, *node);
             }
+            for (banned, node) in entry.banned.iter_mut().zip(&model.node_order) {
+                *banned &=
+                    model.resources[id].allowed.get(*node).is_none_or(|it| it.score == -Score::INFINITY);
+            }
         }
         limits
     }
@@ -91,7 +105,17 @@ fn node_facts(model: &Model<'_>, node: NodeId, index: usize) -> NodeFacts {
     let is_left_over = model.nodes[node].is_pacemaker_remote() && model.nodes[node].connection.is_none();
     let is_disabled =
         is_left_over || connection.is_some_and(|it| model.resources[it].next_role == Role::Stopped);
-    NodeFacts { index, launcher, is_disabled }
+    let is_unmanaged = connection.is_some_and(|it| !model.resources[it].managed);
+    let attribute = model.nodes[node].attributes.get("maintenance").map(|it| &**it);
+    let is_in_maintenance =
+        cib::value::is_true(attribute) || connection.is_some_and(|it| model.resources[it].maintenance);
+    NodeFacts {
+        index,
+        launcher,
+        is_disabled,
+        is_unmanaged,
+        is_only_unmanaged: is_unmanaged && !is_in_maintenance,
+    }
 }
 
 fn resource_limits(model: &Model<'_>, id: ResourceId) -> Option<ResourceLimits> {
@@ -116,5 +140,6 @@ fn resource_limits(model: &Model<'_>, id: ResourceId) -> Option<ResourceLimits> 
         migrates: it.allow_migrate,
         is_bundled,
         probed: vec![false; model.node_order.len()],
+        banned: vec![true; model.node_order.len()],
     })
 }

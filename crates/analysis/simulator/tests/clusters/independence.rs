@@ -4,11 +4,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use cib::iso8601::DateTime;
 use cluster::planner::Planned;
-use cluster::{EventKind, Planner, SchedulerPlanner};
+use cluster::{CibChange, Client, EventKind, Planner, Request, SchedulerPlanner};
 use simulator::scenario::world_after;
 use simulator::{World, demo};
 
-use super::{dummies, hand_outs, settled};
+use super::{dummies, hand_outs, modify, settled};
 
 /// `slow` and `web` run on node1 with `fs`, and are monitored every second. Each agent takes a second.
 const CLUSTER: &str = "nodes node1 node2 node3;check transitions;\
@@ -52,6 +52,26 @@ fn a_failed_service_restarts_at_once_beside_a_crash_loop() {
     let world = played("", "agent slow monitor fails;after 2m fail web;after 30s agent slow monitor works");
     assert!(hand_outs(&world, "node1", "start slow node1").len() > 8);
     assert!(recovery_time(&world) < 1100, "{}", world.timeline_text());
+}
+
+/// Rule 4.33.1.
+#[test]
+fn what_an_agent_changes_takes_effect_after_its_action() {
+    let enable = "<resources><primitive id='fs'><meta_attributes id='fs-meta_attributes'>\
+                  <nvpair id='fs-meta_attributes-target-role' name='target-role' value='Started'/>\
+                  </meta_attributes></primitive></resources>";
+    for agent in [None, Some("the agent of slow".to_owned())] {
+        let mut world = played("primitive fs Dummy meta target-role=Stopped", "status");
+        world.agents.durations.insert("slow:stop".to_owned(), 60_000);
+        world.break_resource("node1", "slow");
+        world.run(5000);
+        let change = Request::Change(CibChange { operation: modify(enable), dry_run: false });
+        world.request_as(Client { agent: agent.clone(), ..Client::default() }, "node1", change);
+        world.run(30_000);
+        assert_eq!(world.active_on("fs").is_empty(), agent.is_some(), "{}", world.timeline_text());
+        settled(&mut world, 60_000);
+        assert_eq!(world.active_on("fs"), ["node1"]);
+    }
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! What is known of a node that is away, and by whom: the stories of random runs that started a service while another
 //! host still had it, or that never came to rest.
 
-use cluster::{AttributeUpdate, FenceState, Reply, Request, WaitKind};
+use cluster::{AttributeUpdate, FenceState, Reply, Request};
 use simulator::{World, demo};
 
 use super::{
@@ -102,11 +102,10 @@ fn nor_if_those_others_hang_and_only_lend_their_votes() {
     // the interlock does not count that vote
     world.run(5_000);
     assert_eq!(world.active_on("WEB"), [""; 0]);
-    let is_withheld = |world: &World| {
-        world.node("node2").status().waits.iter().any(|it| it.kind == WaitKind::FencingWithheld)
-    };
-    assert!(is_withheld(&world), "{:?}", world.node("node2").status().waits);
-    world.crash("node3");
+    wait(&mut world, 60_000, |world| !world.host("node3").powered);
+    world.run(60_000);
+    assert_eq!(world.active_on("WEB"), [""; 0]);
+    world.power_on("node3");
     world.start("node3");
     wait(&mut world, 120_000, |world| world.active_on("WEB") == ["node2"]);
 }

@@ -14,7 +14,7 @@ use super::service::{self, Service};
 use super::subjects::accepts;
 use crate::why::run::{Run, planned};
 use crate::why::search::{here, unmanaged};
-use crate::why::{Cause, Obstacle, Readiness, mark_fenced};
+use crate::why::{Cause, ClusterWait, Obstacle, Readiness, mark_fenced};
 
 /// The limit on hosts × nodes × resources, which the cost of an assessment is proportional to.
 pub(super) const WORK_LIMIT: usize = 400_000;
@@ -62,7 +62,9 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
         let standby =
             super::standby::missing(run, &service.instances).filter(|_| service.obstacles.is_empty());
         let stale = super::storage::stale_copies(run, &service.instances);
-        let actual = Readiness::of(obstacles.into_iter().chain(standby.into_iter().chain(stale).map(here)));
+        let waits = run.facts.waiting.iter().filter(|it| it.needs_administrator && it.names(&service.id));
+        let causes = standby.into_iter().chain(stale).chain(waits.map(ClusterWait::cause));
+        let actual = Readiness::of(obstacles.into_iter().chain(causes.map(here)));
         service.failover =
             if service.bound_to.is_some() { Readiness::Bound(Box::new(actual)) } else { actual };
     }

@@ -298,7 +298,9 @@ pub fn port_parameter(device: &Device, metadata: Option<&AgentMetadata>) -> Opti
     }
     let lists =
         |name: &str| metadata.is_some_and(|known| known.parameters.iter().any(|one| one.name == name));
-    ["plug", "port"].into_iter().find(|name| lists(name)).map(str::to_owned)
+    // both are names of one parameter, so a device's own value must not get a rival
+    let listed = ["plug", "port"].into_iter().filter(|name| lists(name));
+    listed.min_by_key(|name| !device.parameters.contains_key(*name)).map(str::to_owned)
 }
 
 fn is_control(name: &str) -> bool {

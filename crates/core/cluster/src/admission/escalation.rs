@@ -38,9 +38,8 @@ pub struct Situation<'a> {
     pub is_fenced: &'a dyn Fn(&NodeName) -> bool,
     /// The wait for a node whose last fencing was false.
     pub wait_for_survivor: &'a dyn Fn(&NodeName) -> Option<Wait>,
-    /// Whether `no-quorum-policy` allows a fencing, and whether quorum survives that of this host.
+    /// Whether `no-quorum-policy` allows a fencing.
     pub has_quorum: bool,
-    pub keeps_quorum: &'a dyn Fn(&Host) -> bool,
 }
 
 /// What follows from the refusals that a plan still wants.
@@ -51,7 +50,7 @@ pub struct Steps {
     pub fencings: Vec<(NodeName, Op, String)>,
 }
 
-fn role(operation: &Op) -> Role {
+pub(super) fn role(operation: &Op) -> Role {
     if *operation == Op::Promote { Role::Promoted } else { Role::Active }
 }
 
@@ -74,7 +73,7 @@ impl Escalation {
         true
     }
 
-    fn is_refused(&self, resource: &str) -> bool {
+    pub fn is_refused(&self, resource: &str) -> bool {
         self.refusals.iter().any(|it| it.resource == resource)
     }
 
@@ -102,12 +101,14 @@ impl Escalation {
         }
     }
 
-    /// Has the steps begin again. Returns whether an operation was waiting after one of them.
-    pub fn retry(&mut self, is_meant: impl Fn(&AnyNode, bool) -> bool) -> bool {
-        let refused = BTreeSet::from_iter(self.refusals.iter().map(|it| &it.resource));
-        let was_waiting = self.failed.keys().any(|(node, it)| refused.contains(it) && is_meant(node, true));
-        self.failed.retain(|(node, resource), _| !is_meant(node, refused.contains(resource)));
-        was_waiting
+    /// Has the steps on these nodes begin again. Returns whether one of them had failed.
+    pub fn retry(&mut self, is_meant: impl Fn(&AnyNode) -> bool) -> bool {
+        self.failed.extract_if(.., |(node, _), _| is_meant(node)).count() > 0
+    }
+
+    /// Node and resource of each check that has given no proof.
+    pub fn failed_checks(&self) -> impl Iterator<Item = &(AnyNode, String)> {
+        self.failed.keys()
     }
 
     /// Whether the gate knows less of the resource on this host than the history does, so that no plan would probe or stop it
@@ -195,6 +196,7 @@ impl Escalation {
         self.mark_checks(situation.policy, planned);
         let mut steps = Steps::default();
         self.refusals.iter().for_each(|it| self.add_steps(it, situation, planned, &mut steps));
+        situation.missing_proofs(self, planned).for_each(|wait| wait.add_to(&mut steps.waits));
         steps
     }
 
@@ -275,7 +277,7 @@ impl Escalation {
         }
     }
 
-    fn wait_on_reachable(
+    pub fn wait_on_reachable(
         &self,
         situation: &Situation<'_>,
         planned: &Planned,
@@ -308,13 +310,13 @@ impl Escalation {
 }
 
 impl Situation<'_> {
-    fn is_unmanaged(&self, host: &Host, resource: &str) -> bool {
+    pub fn is_unmanaged(&self, host: &Host, resource: &str) -> bool {
         self.unmanaged.nodes.contains(&String::from(host.clone()))
             || self.unmanaged.resources.contains(resource)
     }
 
     /// `None` if the host is to be fenced.
-    fn wait_on_absent(
+    pub fn wait_on_absent(
         &self,
         planned: &Planned,
         host: &Host,
@@ -380,7 +382,6 @@ impl Situation<'_> {
                     remedies.collect(),
                 )
             }
-            _ if self.has_quorum && !(self.keeps_quorum)(host) => return Some(fencing_withheld(&node)),
             _ => return None,
         };
         Some(Wait::new(kind, &node, text, remedies))
@@ -391,9 +392,4 @@ pub(super) fn pending_node(node: &NodeName) -> Wait {
     let text = format!("{node} runs Corosync without the cluster daemon, so nothing can be probed there");
     let remedies = vec![Remedy::StartCluster(vec![node.clone()]), Remedy::Confirm(node.clone())];
     Wait::new(WaitKind::PendingNode, node, text, remedies)
-}
-
-pub(super) fn fencing_withheld(node: &NodeName) -> Wait {
-    let text = format!("the daemon of {node} does not answer, and fencing that node would lose quorum");
-    Wait::new(WaitKind::FencingWithheld, node, text, vec![Remedy::RestartDaemon(node.clone())])
 }

@@ -11,7 +11,7 @@ use crate::execution::{Execution, outcome};
 use crate::fencing::Fencing;
 use crate::fencing::method::Method;
 use crate::message::ResultMessage;
-use crate::{AnyNode, Feature, FenceRecord, NodeId, Scope};
+use crate::{AnyNode, Feature, FenceRecord, FenceState, NodeId, Scope};
 
 impl Admission {
     pub fn take_proof_of_result(
@@ -105,6 +105,27 @@ impl Admission {
         }
     }
 
+    /// The end of a join round. The daemon that a device is acting on has just answered, so the reset is still to come, and
+    /// proves as much as one that is ordered now. That does not hold for storage fencing, which a daemon outlives.
+    pub(super) fn renew_fencings_of_members(
+        &mut self,
+        execution: &Execution,
+        fencing: &Fencing,
+        cx: &mut Context,
+    ) {
+        if fencing.devices().devices.iter().any(|it| it.method() == Method::Storage) {
+            return;
+        }
+        for record in fencing.records().iter().filter(|it| it.is_under_way()) {
+            let owner = cx.members().ids().find(|it| cx.members().run(*it) == Some(&record.owner));
+            let is_present =
+                cx.members().id(&record.target).is_some() && fencing.scene(cx).is_about_latest_run(record);
+            if let Some(owner) = owner.filter(|_| is_present) {
+                self.await_proof_of_fencing(&record.id, owner, execution, fencing, cx);
+            }
+        }
+    }
+
     pub fn await_proof_of_fencing(
         &mut self,
         id: &str,
@@ -137,11 +158,15 @@ impl Admission {
         let stays_off = cx.has(Feature::LastingConfirmations)
             && record.executor.as_deref() == Some(crate::fencing::HUMAN);
         let gate = self.orders.gate_mut();
-        survivor.iter().for_each(|target| gate.note_survivors(&host(target)));
+        survivor.iter().for_each(|target| gate.note_survivors(&record.id, &host(target)));
         if stays_off {
             gate.note_confirmation(&record.id);
         }
         gate.fencing_finished(&record.id, is_down);
+        let is_unfenced = !record.takes_down() && record.state == FenceState::Done;
+        if let Some(member) = cx.members().id(&record.target).filter(|_| is_unfenced) {
+            self.orders.note_unfencing(member.0, cx.config().peers.len());
+        }
         if is_down {
             self.check_guests(None, execution, fencing, cx);
             self.plan_second_probes(None, dc, fencing, cx);

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use interlock::{Host, Role};
+use scheduler::limits::NodeFacts;
 use transition::{Action, Work};
 
 use super::Admission;
@@ -67,7 +68,7 @@ impl Admission {
 
     /// A member has connected to a remote host, so its failed checks are tried again.
     pub fn on_remote_up(&mut self, name: &str, cx: &Context) {
-        self.escalation.retry(|node, _| matches!(node, AnyNode::Remote(it) if it == name));
+        self.escalation.retry(|node| matches!(node, AnyNode::Remote(it) if it == name));
         if cx.has(Feature::RevocationUntilDeparture) {
             let host = Host::Remote(name.into());
             self.orders.gate_mut().reopen(&host);
@@ -85,11 +86,11 @@ impl Admission {
     pub(super) fn on_unmanaged(&mut self, now: Unmanaged, fencing: &Fencing, cx: &mut Context) {
         let ended = self.unmanaged.without(&now);
         self.unmanaged = now;
-        self.revoke(&ended, None, fencing, cx);
+        self.revoke(&ended, None, false, fencing, cx);
     }
 
     pub(super) fn on_leaving(&mut self, hosts: Vec<Host>, fencing: &Fencing, cx: &mut Context) {
-        hosts.iter().for_each(|host| self.revoke(&self.unmanaged.clone(), Some(host), fencing, cx));
+        hosts.iter().for_each(|host| self.revoke(&self.unmanaged.clone(), Some(host), false, fencing, cx));
         self.leaving.extend(hosts);
     }
 
@@ -99,34 +100,48 @@ impl Admission {
             && cx.has(Feature::ProbesAroundMaintenance)
             && !self.gate().is_closed(host)
         {
-            self.revoke(&self.unmanaged.clone(), Some(host), fencing, cx);
+            self.revoke(&self.unmanaged.clone(), Some(host), true, fencing, cx);
         }
     }
 
-    /// On one host, or on all where somebody may have acted. A lost cluster node has no proofs anyway.
-    fn revoke(&mut self, unmanaged: &Unmanaged, only: Option<&Host>, fencing: &Fencing, cx: &mut Context) {
+    /// On one host, or on all where somebody may have acted. A lost cluster node has no proofs anyway. `is_gone`: that
+    /// host can no longer be probed.
+    fn revoke(
+        &mut self,
+        unmanaged: &Unmanaged,
+        only: Option<&Host>,
+        is_gone: bool,
+        fencing: &Fencing,
+        cx: &mut Context,
+    ) {
         if *unmanaged == Unmanaged::default() || !cx.has(Feature::Interlock) {
             return;
         }
         let role = if cx.has(Feature::ProbesAroundMaintenance) { Role::Promoted } else { Role::Active };
         let until_departure = cx.has(Feature::RevocationUntilDeparture);
         let (admission, escalation, policy) = self.with_policy(fencing, cx);
-        for (id, node) in &policy.limits.nodes {
-            let host = Host::from(id.clone());
-            let is_exposed = match until_departure {
-                true => !admission.gate().is_closed(&host) || host.is_remote() && policy.is_reachable(&host),
-                false => only.is_some() || policy.is_reachable(&host),
+        let is_exposed = |host: &Host| match until_departure {
+            true => !admission.gate().is_closed(host) || host.is_remote() && policy.is_reachable(host),
+            false => only.is_some() || policy.is_reachable(host),
+        };
+        let hosts = policy.limits.nodes.iter().map(|(id, node)| (Host::from(id.clone()), id, node));
+        let hosts =
+            Vec::from_iter(hosts.filter(|(it, ..)| is_exposed(it) && only.is_none_or(|only| only == it)));
+        for (host, ..) in &hosts {
+            escalation.retry(|it| *it == super::any_node(host));
+        }
+        for (resource, limits) in &policy.limits.resources {
+            let is_revoked = |(host, id, node): &&(Host, &String, &NodeFacts)| {
+                // a remote node that is lost unprobed must not hold up services that nobody has a reason to start there
+                let is_lost = is_gone && host.is_remote();
+                let is_held = unmanaged.nodes.contains(*id) && !(is_lost && node.is_only_unmanaged);
+                limits.is_probed_on(node)
+                    && (is_held || unmanaged.resources.contains(resource))
+                    && !(is_lost && limits.is_banned_on(node))
             };
-            if !is_exposed || only.is_some_and(|only| *only != host) {
-                continue;
-            }
-            escalation.retry(|it, _| *it == super::any_node(&host));
-            for (resource, limits) in &policy.limits.resources {
-                if limits.is_probed_on(node)
-                    && (unmanaged.nodes.contains(id) || unmanaged.resources.contains(resource))
-                {
-                    admission.revoke(resource, &host, role);
-                }
+            let revoked = Vec::from_iter(hosts.iter().filter(is_revoked).map(|(host, ..)| host));
+            if !revoked.is_empty() {
+                admission.revoke(resource, &revoked, role);
             }
         }
     }

@@ -2,11 +2,12 @@
 //!
 //! [`Admission`] owns the gate with its proofs, the operations that wait for acknowledgements, the refusals, and what is in
 //! maintenance. It takes work and evidence, and gives verdicts. This file has the state, join rounds and trust; `evidence`
-//! passes on results and fencings, `orders` has operations judged, `escalation` obtains missing proofs, and `review` holds
-//! back what a plan must not do now.
+//! passes on results and fencings, `orders` has operations judged, `escalation` obtains missing proofs, `foresight` finds
+//! them before they do harm, and `review` holds back what a plan must not do now.
 
 mod escalation;
 mod evidence;
+mod foresight;
 mod maintenance;
 mod orders;
 mod policy;
@@ -72,9 +73,19 @@ impl Admission {
         self.escalation.set_refusals(refusals);
     }
 
-    /// Has the hosts probed again that an operation waits for. Returns whether there are any.
+    /// Has the failed probes for proofs repeated. Returns whether there are any.
     pub fn retry_checks(&mut self) -> bool {
-        self.escalation.retry(|_, is_awaited| is_awaited)
+        self.escalation.retry(|_| true)
+    }
+
+    /// The same on a node that is about to leave, and cannot be probed afterwards.
+    pub fn retry_checks_on(&mut self, node: &AnyNode) {
+        self.escalation.retry(|it| it == node);
+    }
+
+    /// A message of this member was delivered in the present round.
+    pub fn note_heard(&mut self, member: NodeId) {
+        self.orders.gate_mut().note_heard(member.0);
     }
 
     /// The gate's side and its policy, whatever the level.
@@ -115,7 +126,6 @@ impl Admission {
             is_fenced: &|node| fencing.records().iter().any(|it| it.target == *node && scene.proves_end(it)),
             has_quorum: cx.view().quorate || policy.options.no_quorum_policy == NoQuorumPolicy::Ignore,
             wait_for_survivor: &|node| fencing.wait_for_survivor(node, cx),
-            keeps_quorum: &|host| scene.keeps_quorum_without(&any_node(host)),
         };
         call(&mut self.escalation, &situation)
     }
@@ -129,7 +139,10 @@ impl Admission {
         cx: &mut Context,
     ) {
         let (own, is_leaving) = (cx.config().id.0, cx.membership.leaving().is_wanted());
-        let (mut proofs, waiting) = self.orders.end_round(own, is_leaving, &Configured::new(fencing, cx));
+        let remembers = Feature::RememberedEnds.is_in(cx.membership.levels().newest);
+        let number = if remembers { hello.quorum_round } else { 0 };
+        let (mut proofs, waiting) =
+            self.orders.end_round(own, is_leaving, number, &Configured::new(fencing, cx));
         cx.store.drop_unbegun(waiting.iter().map(|(node, job)| InFlightKey::of(node, job)));
         if Feature::SavedClusterState.is_in(cx.membership.levels().newest) {
             (proofs.boot, proofs.closed) = (cx.config().boot.clone(), closed);
@@ -168,6 +181,8 @@ impl Admission {
             resources: policy.limits.resources.keys().cloned().collect(),
             migratable: migratable.map(|(name, _)| name.clone()).collect(),
             without_daemon: bare.map(|id| id.0).collect(),
+            nodes: round.dc.peers.len(),
+            number: round.has(Feature::RememberedEnds).then(|| round.quorum_round()),
         };
         *gate = Gate::join(&summaries, &inventory, &policy);
         if round.has(Feature::RevocationUntilDeparture) {
@@ -189,6 +204,7 @@ impl Admission {
                 self.await_proof_of_fencing(&id, owner, execution, fencing, cx);
             }
         }
+        self.renew_fencings_of_members(execution, fencing, cx);
     }
 
     /// Draws what follows from a change of members, quorum or configuration: empty guests, and trust (K7).
@@ -250,7 +266,9 @@ impl Admission {
 fn has_quorum_of(members: usize, cx: &Context) -> bool {
     let nodes = cx.config().peers.len();
     let is_current = members == cx.view().members.len() || members * 2 > nodes || nodes <= 2;
-    cx.view().quorate && is_current || cx.options().no_quorum_policy == NoQuorumPolicy::Ignore
+    // K10: a round that the DC has entered without quorum has no number of its own
+    let is_numbered = cx.membership.quorum().was_there();
+    cx.view().quorate && is_current && is_numbered || cx.options().no_quorum_policy == NoQuorumPolicy::Ignore
 }
 
 fn name_of_host(host: &Host, cx: &Context) -> NodeName {

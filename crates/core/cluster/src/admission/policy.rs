@@ -98,4 +98,8 @@ impl Policy for Configured<'_> {
                 && (self.is_assumed_down(host) || node.is_disabled || self.has_no_device(host, node));
         if is_assumed_empty { Waiver::Unknown } else { Waiver::None }
     }
+
+    fn is_out_of_reach(&self, host: &Host) -> bool {
+        self.node(host).is_some_and(|it| it.is_unmanaged) && !self.is_reachable(host)
+    }
 }

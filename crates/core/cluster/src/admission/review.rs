@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use transition::{Action, Work};
 
 use super::Admission;
-use super::escalation::{Steps, fencing_withheld, pending_node};
+use super::escalation::{Steps, pending_node};
 use crate::context::Context;
 use crate::dc::fencing_target;
 use crate::fencing::Fencing;
@@ -45,19 +45,22 @@ impl Admission {
             let node = scene.node(&target);
             let is_silent =
                 |id| cx.view().members.contains(&id) && cx.hosts().condition(id) != Condition::Member;
+            let is_meant = |action: &Action| fencing_target(action).is_some_and(|it| target == *it);
+            let blocked = blocked_by(planned, is_meant);
+            // it would stop the services that run, and start none
             let is_withheld = matches!(node, AnyNode::Cluster(id) if is_silent(id) && !fencing.is_taking_down(&target))
-                && !scene.keeps_quorum_without(&node);
+                && !scene.keeps_quorum_without(&node)
+                && blocked.is_empty()
+                && steps.fencings.iter().all(|(it, ..)| *it != target);
             let Some(wait) = is_withheld
                 .then(|| fencing_withheld(&target))
                 .or_else(|| fencing.failed_fencing(&target, true))
             else {
                 continue;
             };
-            let is_meant = |action: &Action| fencing_target(action).is_some_and(|it| target == *it);
-            Wait { blocked: blocked_by(planned, is_meant), ..wait }.add_to(&mut steps.waits);
+            Wait { blocked, ..wait }.add_to(&mut steps.waits);
             if is_withheld {
                 planned.remove(is_meant);
-                steps.fencings.retain(|(it, ..)| *it != target);
             }
         }
         let unfencings =
@@ -75,6 +78,11 @@ impl Admission {
         }
         steps
     }
+}
+
+fn fencing_withheld(node: &NodeName) -> Wait {
+    let text = format!("the daemon of {node} does not answer, and fencing that node would lose quorum");
+    Wait::new(WaitKind::FencingWithheld, node, text, vec![Remedy::RestartDaemon(node.clone())])
 }
 
 /// The starts and promotions that wait for these actions.
@@ -98,8 +106,8 @@ fn unmanaged_target(action: &Action, planned: &Planned, cx: &Context) -> Option<
     cx.members().id(&action.executor()?.name).is_none().then(|| host.clone())
 }
 
-/// Without a majority, the other side of a split may have quorum too. If both sides fenced each other from the storage and
-/// then unfenced themselves, both would have access. So the fencing is left to the plan after the unfencing (rule 4.56.6).
+/// Without a majority, an unfencing cancels the earlier storage fencings (K11). So a fencing is left to the plan after the
+/// unfencing, unless that has to wait for it (rule 4.56.6).
 fn unfence_first(planned: &mut Planned, fencing: &Fencing, cx: &Context) {
     if cx.view().hosts.len() * 2 > cx.config().peers.len() {
         return;

@@ -23,7 +23,7 @@ use crate::legacy::Doubts;
 use crate::store::modify;
 use crate::text::Fragment;
 use crate::{Body, Edit, EventId, NodeId, Phase, Planner, Scope};
-pub(crate) use coordinator::{Coordinator, Effect, fencing_target};
+pub(crate) use coordinator::{Coordinator, Effect, Place, fencing_target, moves};
 use lost_instances::LostInstances;
 pub(crate) use planning::Holds;
 use repeats::Repeats;

@@ -14,7 +14,8 @@ use crate::message::Forget;
 use crate::planner::{InputEdits, Planned, contain_panic};
 use crate::replica::Version;
 use crate::{
-    AnyNode, Body, Edit, EventKind, Feature, FenceRecord, NodeId, NodeName, Op, Remedy, Wait, WaitKind,
+    AnyNode, Body, Edit, EventKind, Feature, FenceRecord, FenceState, NodeId, NodeName, Op, Remedy, Wait,
+    WaitKind,
 };
 
 /// What keeps actions back, as far as the later parts know it.
@@ -23,6 +24,17 @@ pub struct Holds<'a> {
     /// See [`Facts::awaits_confirmations`].
     pub awaits_confirmations: bool,
     pub fences: &'a [FenceRecord],
+    pub gate: &'a interlock::Gate,
+}
+
+impl Holds<'_> {
+    fn is_fenced_remote(&self, name: &str, cx: &Context) -> bool {
+        let run = cx.members().latest_run(&AnyNode::Remote(name.to_owned()));
+        let last = self.fences.iter().rfind(|it| it.target == name && it.merged_into.is_none());
+        self.gate.is_closed(&interlock::Host::Remote(name.into()))
+            && !cx.history().is_connected(name)
+            && last.is_some_and(|it| it.state == FenceState::Done && it.takes_down() && it.is_about(run))
+    }
 }
 
 impl Dc {
@@ -40,6 +52,7 @@ impl Dc {
             repeats: &self.repeats,
             is_doubted: &|resource| self.doubts.holds_back(resource, cx.history()),
             awaits_confirmations: holds.awaits_confirmations,
+            is_fenced_remote: &|name| holds.is_fenced_remote(name, cx),
             migrations: (!cx.has(Feature::Interlock)).then_some(&migrations),
         };
         self.coordinator.as_mut().map(|dc| call(dc, &facts))

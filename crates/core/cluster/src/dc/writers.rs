@@ -1,5 +1,5 @@
-//! Agents write node attributes while they work, and assume that nothing is decided on them until they are done (rule 4.33.1).
-//! The writer of an attribute is not known, so each resource with a pending operation on the sending member counts as one.
+//! Agents change node attributes and the CIB while they work, and assume that nothing is decided on that until they are done
+//! (rule 4.33.1). The writer is not known for certain, so each resource with a pending operation on the sending member counts as one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use super::Dc;
 use super::trigger::Trigger;
 use crate::context::Context;
 use crate::dc::Coordinator;
-use crate::{NodeId, Scope};
+use crate::{Client, NodeId, Scope};
 
 /// By writer, the resources that read its attributes. Every member keeps this, for its clients and for a new DC.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -39,9 +39,7 @@ impl Dc {
         {
             return;
         }
-        let pending = cx.history().busy_operations().filter(|(_, operation)| operation.executor == sender);
-        let writers: BTreeSet<String> =
-            pending.map(|(key, _)| cib::base_name(&key.resource).to_owned()).collect();
+        let writers = busy_on(sender, cx);
         let readers = cx.replica().readers_of(attribute);
         // attributes such as `standby` come from administrators, and must not wait for an unrelated action
         if readers != Scope::NONE && !scheduler::NODE_ATTRIBUTES.contains(&attribute) {
@@ -52,14 +50,24 @@ impl Dc {
         }
     }
 
-    /// The same for the attributes in `nodes`. `before`: the configuration before the change.
-    pub fn note_writers_of_permanent(&mut self, before: &Document, sender: NodeId, cx: &Context) {
-        if !cx.history().busy_operations().any(|(_, operation)| operation.executor == sender) {
+    /// The same for a change of the CIB. `before`: the configuration before it. What an agent changes, other than an attribute
+    /// in `nodes`, may concern any resource.
+    pub fn note_writers_of_change(
+        &mut self,
+        before: &Document,
+        sender: NodeId,
+        client: &Client,
+        cx: &Context,
+    ) {
+        let writers = busy_on(sender, cx);
+        if writers.is_empty() {
             return;
         }
         let after = cx.replica().configuration();
-        for (_, name, _) in permanent_values(before).symmetric_difference(&permanent_values(&after)) {
-            self.note_writers(name, sender, false, cx);
+        let changed = &permanent_values(before) ^ &permanent_values(&after);
+        changed.iter().for_each(|(_, name, _)| self.note_writers(name, sender, false, cx));
+        if changed.is_empty() && client.agent.is_some() {
+            writers.iter().for_each(|writer| self.writers.add(writer, &Scope::All));
         }
     }
 
@@ -79,6 +87,12 @@ impl Dc {
             names.iter().for_each(|name| dc.abort(&cx.replica().readers_of(name)));
         }
     }
+}
+
+/// The resources with a pending operation that this member carries out.
+fn busy_on(member: NodeId, cx: &Context) -> BTreeSet<String> {
+    let pending = cx.history().busy_operations().filter(|(_, operation)| operation.executor == member);
+    pending.map(|(key, _)| base_name(&key.resource).to_owned()).collect()
 }
 
 /// Node, name and value of each attribute in `nodes`.

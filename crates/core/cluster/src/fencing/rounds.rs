@@ -126,6 +126,12 @@ impl Fencing {
         for record in self.history.ended_with_followers() {
             self.end_merged(&record, dc, cx);
         }
+        let missed =
+            self.waiting.keys().filter_map(|id| self.history.get(id)).filter(|it| !it.state.is_pending());
+        for record in Vec::from_iter(missed.cloned()) {
+            self.forget_devices_of(&record.id, execution, cx);
+            self.tell_waiting_late(&record, dc, cx);
+        }
         for record in self.end_missed(&cx.config().incarnation, cx.now.epoch_ms) {
             let is_its_result = |body: &Body| matches!(body, Body::FenceDone(done) if done.id == record.id);
             if !cx.output.outgoing().undelivered().any(is_its_result) {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::join::{Decision, Hello};
+use crate::join::{Decision, Hello, last_quorum_round};
 use crate::{Feature, NodeId};
 
 #[derive(Clone, Copy)]
@@ -24,6 +24,30 @@ impl<'a> Agreement<'a> {
 
     pub fn has(&self, feature: Feature) -> bool {
         feature.is_in(self.level)
+    }
+
+    /// The number of the last round with quorum, once this one is over.
+    pub fn quorum_round(&self) -> u64 {
+        last_quorum_round(self.accepted()) + u64::from(self.dc.quorate)
+    }
+
+    /// The absent nodes that the interlock knows as fenced or left. One that has survived its fencing may be fenced again.
+    pub fn closed_nodes(&self) -> BTreeSet<NodeId> {
+        // a resource that requires only quorum can have started in a later round, which needs no trust
+        let trusted =
+            self.accepted().filter(|it| it.proofs.as_ref().is_some_and(interlock::Summary::is_trusted));
+        let is_outdated =
+            trusted.map(|it| it.quorum_round).max().is_some_and(|it| it < last_quorum_round(self.accepted()));
+        if !self.has(Feature::RememberedEnds) || is_outdated {
+            return BTreeSet::new();
+        }
+        let summaries = self.accepted().filter_map(|it| Some((it.id.0, it.proofs.as_ref()?))).collect();
+        let has_survived = |id: &NodeId| {
+            self.accepted()
+                .any(|hello| hello.fencing.iter().any(|it| it.survived && it.is_about(hello.runs.get(id))))
+        };
+        let closed = interlock::Summary::closed_nodes(&summaries, self.dc.peers.len());
+        closed.into_iter().map(NodeId).filter(|id| !has_survived(id)).collect()
     }
 
     /// The hosts that run only the messaging layer.

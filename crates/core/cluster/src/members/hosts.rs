@@ -1,6 +1,7 @@
 //! One record for each cluster node: what has become of it, as far as this node knows. The store writes that into the status.
 //!
-//! The interlock keeps its own table, so a wrong record can cause a fencing or a wait, but no second start.
+//! A node that the interlock has closed is down. For the others the members' statuses count, so a wrong record can cause a
+//! fencing or a wait, but no second start.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -124,6 +125,7 @@ impl Hosts {
             (record.condition, record.started, record.missed_start) = (Condition::Member, started, false);
         }
         let mut ends = known_ends(round.accepted());
+        ends.extend(round.closed_nodes().into_iter().map(|id| (id, true)));
         let bare = round.without_daemon();
         let absent =
             round.dc.peers.iter().map(|peer| peer.id).chain(ends.keys().chain(self.0.keys()).copied());

@@ -377,8 +377,12 @@ fn witnesses<'a>(
     members: impl Iterator<Item = &'a Hello> + Clone,
 ) -> impl Iterator<Item = &'a Hello> + Clone {
     let heard = members.clone().count();
-    let rests_on_silent =
-        move |hello: &Hello| hello.quorate && heard * 2 <= hello.peers.len() && hello.hosts.len() > heard;
+    // each member waits by its own clock before it counts such a quorum
+    let is_quorate =
+        members.clone().any(|it| it.quorate) && members.clone().all(|it| it.has(Feature::RememberedEnds));
+    let rests_on_silent = move |hello: &Hello| {
+        (hello.quorate || is_quorate) && heard * 2 <= hello.peers.len() && hello.hosts.len() > heard
+    };
     members.filter(move |hello| !(hello.fresh || hello.was_cut_off && rests_on_silent(hello)))
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::Membership;
 use super::accepted::Members;
 use super::agreement::Agreement;
-use crate::join::{Decision, Hello, last_quorum_round};
+use crate::join::{Decision, Hello};
 use crate::{Body, Incarnation, NodeId, Now, Phase, View};
 
 impl Membership {
@@ -153,7 +153,7 @@ impl Membership {
         self.phase = if self.leaving.is_wanted() { Phase::ShuttingDown } else { Phase::Joined };
         self.fresh = false;
         let all_had = round.accepted().all(|hello| hello.had_quorum);
-        self.quorum.join(round.dc.quorate, self.view.quorate, all_had, last_quorum_round(round.accepted()))
+        self.quorum.join(round.dc.quorate, self.view.quorate, all_had, round.quorum_round())
     }
 
     /// Whether the members have quorum by themselves. When a split ends, the hosts may be back before their daemons are.

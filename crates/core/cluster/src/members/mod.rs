@@ -13,6 +13,7 @@ mod leaving;
 mod load;
 mod quorum;
 mod round;
+mod starting;
 
 use serde::{Deserialize, Serialize};
 
@@ -32,6 +33,7 @@ use leaving::Leaving;
 use load::HostLoad;
 use quorum::Quorum;
 use round::Round;
+use starting::Starting;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Membership {
@@ -49,6 +51,8 @@ pub(crate) struct Membership {
     hosts: Hosts,
     members: Members,
     quorum: Quorum,
+    #[serde(default)]
+    starting: Starting,
     leaving: Leaving,
     load: HostLoad,
 }
@@ -68,6 +72,7 @@ impl Membership {
             hosts: Hosts::default(),
             members: Members::default(),
             quorum: Quorum::new(quorum_round),
+            starting: Starting::Nobody,
             leaving: Leaving::default(),
             load: HostLoad::default(),
         }
@@ -273,8 +278,12 @@ impl Membership {
     }
 
     pub fn next_deadline(&self) -> Option<u64> {
-        let all =
-            [self.round.next_deadline(), self.incompatible.next_deadline(), self.leaving.next_deadline()];
+        let all = [
+            self.round.next_deadline(),
+            self.incompatible.next_deadline(),
+            self.leaving.next_deadline(),
+            self.awaits_daemons_until(),
+        ];
         all.into_iter().flatten().min()
     }
 

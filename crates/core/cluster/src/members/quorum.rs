@@ -54,14 +54,14 @@ impl Quorum {
     }
 
     /// A join round was completed. `is_there`: it had quorum; `seen`: by this node now; `all_had`: each member had it
-    /// before; `last`: the highest number that a member knows. Returns the number that is to be kept, if it is another.
-    pub fn join(&mut self, is_there: bool, seen: bool, all_had: bool, last: u64) -> Option<u64> {
+    /// before; `number`: of the last round with quorum. Returns the number that is to be kept, if it is another.
+    pub fn join(&mut self, is_there: bool, seen: bool, all_had: bool, number: u64) -> Option<u64> {
         self.is_there = is_there;
         self.had |= seen;
         self.was_cut_off = !is_there;
         self.all_had = is_there || all_had;
         // from now on the cluster may order anything again; without quorum only what the others know of it is new
-        self.set_round(last + u64::from(is_there))
+        self.set_round(number)
     }
 
     fn set_round(&mut self, number: u64) -> Option<u64> {

@@ -107,6 +107,7 @@ impl Node {
         let name = self.cx.name_of(node);
         let kind = EventKind::ShutdownRequested { node: name.clone(), asker };
         let event = self.cx.event(kind, None, Vec::new());
+        self.admission.retry_checks_on(&node.into());
         let update = AttributeUpdate::set(&name, SHUTDOWN, &at.to_string());
         let updated = self.cx.store.update_attribute(&update, &name, self.cx.now);
         self.after_update(updated, None);

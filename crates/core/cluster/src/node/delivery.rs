@@ -20,6 +20,9 @@ impl Node {
         }
         self.restart.note_delivery();
         self.dc.hear(message.from, &self.cx);
+        if self.cx.is_joined() && message.body.follows_round() {
+            self.admission.note_heard(message.from);
+        }
         self.deliver(message.from, message.body);
     }
 

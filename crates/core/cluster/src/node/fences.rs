@@ -30,6 +30,7 @@ impl Node {
     /// a change of the DC (rule 4.57.2), and before the answer to the client (rule 4.57.1). Every result triggers a new plan
     /// (rule 4.57.3).
     pub(super) fn on_fence_done(&mut self, record: FenceRecord) {
+        let record = self.fencing.with_confirmed_run(record, &self.cx);
         self.dc.clear_idle(&mut self.cx);
         // a manual confirmation and an early "off" have no order of their own
         let is_unannounced = self.fencing.record(&record.id).is_none();
@@ -84,6 +85,12 @@ impl Node {
         self.restart.note_shared_change();
         self.review_proofs();
         self.fencing.tell_waiting(&record, &mut self.dc, &mut self.cx);
+        // no plan follows that would name this wait
+        if let Some(wait) =
+            self.fencing.wait_after_last_attempt(&record, &self.cx).filter(|_| self.cx.is_dc())
+        {
+            self.status.publish_also(wait, &self.admission, &mut self.cx);
+        }
         if news && down {
             self.dc.coordinator_mut().into_iter().for_each(|dc| dc.on_fenced(&record.target));
         }

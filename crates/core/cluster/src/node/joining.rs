@@ -21,6 +21,9 @@ impl Node {
             }
             return;
         }
+        let is_at_stake = view.quorate && !self.cx.view().quorate && self.cx.store.has_shared_status();
+        let until = is_at_stake.then(|| self.cx.now.monotonic + self.cx.options().dc_deadtime);
+        let view = self.cx.membership.await_daemons(view, until);
         self.fencing.before_view(&view, &mut self.cx);
         self.restart.enter_view(&view, self.cx.config().id);
         if view.id == self.cx.view().id && view.members == self.cx.view().members {
@@ -47,6 +50,15 @@ impl Node {
             return;
         }
         self.enter_round(0);
+    }
+
+    /// Counts a quorum whose daemons have not come. The round that follows drops what may be outdated.
+    pub(super) fn stop_awaiting_daemons(&mut self) {
+        let Some(view) = self.cx.membership.take_overdue_quorum(self.cx.now.monotonic) else { return };
+        self.on_view(view);
+        if self.cx.is_joined() && self.cx.is_dc() {
+            self.cx.send(Body::Rejoin { reason: "quorum has returned without the daemons".to_owned() });
+        }
     }
 
     /// With a watchdog and `no-quorum-policy=fence`, a node that loses quorum takes itself down without waiting for a DC

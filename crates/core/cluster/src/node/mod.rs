@@ -245,6 +245,7 @@ impl Node {
         if cx.membership.take_incompatible_due(cx.now) {
             self.resolve_incompatible();
         }
+        self.stop_awaiting_daemons();
         if self.cx.membership.leaving().is_wanted() && self.has_nothing_to_leave() {
             return self.cx.end(0, "shutdown requested before joining");
         }

@@ -76,6 +76,7 @@ impl Node {
     /// From now on the member is expected to go, which also disarms its watchdog.
     fn note_leaving(&mut self, member: NodeId) {
         self.cx.write_status(&[states::leaving(&member.into())]);
+        self.admission.note_heard(member);
         self.admission.note_departure(&member.into(), &self.fencing, &mut self.cx);
         self.cx.membership.note_leaving(member);
     }

@@ -1,13 +1,16 @@
 //! The DC's turn at the end of each step: it plans if that is due, and its effects are applied.
 
+use std::collections::BTreeMap;
+
 use super::Node;
 use crate::admission::{Admission, Steps};
 use crate::dc::Effect;
 use crate::dc::{Coordinator, Holds, Trigger};
 use crate::fencing::Fencing;
 use crate::fencing::owner::Waiting;
+use crate::planner::{InputEdits, Planned};
 use crate::restart::add_restart_probes;
-use crate::{EventKind, Feature, Reply, Severity};
+use crate::{EventKind, Feature, Reply, Severity, Wait};
 
 impl Node {
     pub(super) fn may_coordinate(&self) -> bool {
@@ -48,13 +51,14 @@ impl Node {
         }
         self.admission.note_missing_proofs(&mut edits, &mut self.dc, &self.fencing, cx);
         add_restart_probes(&mut edits, cx);
-        let (mut planned, held) = match self.dc.plan(&mut edits, cx) {
+        let (mut planned, held) = match self.plan_without_refused_moves(&mut edits) {
             Ok(planned) => planned,
             Err(effects) => {
                 effects.into_iter().for_each(|effect| self.apply(effect));
                 return self.advance();
             }
         };
+        let cx = &mut self.cx;
         self.checks.report_extra_copies(&planned, cx);
         if self.admission.announce_unmanaged(&planned, &self.fencing, cx) {
             return;
@@ -75,6 +79,26 @@ impl Node {
             self.fencing.fence_as_dc(target, action, 0, reason, Waiting::Proof, &mut self.cx);
         }
         self.status.publish_waits(waits, &self.admission, &mut self.cx);
+    }
+
+    /// Plans again with those services pinned whose move would be refused. A ban or a standby still stops them.
+    fn plan_without_refused_moves(
+        &mut self,
+        edits: &mut InputEdits,
+    ) -> Result<(Planned, Vec<Wait>), Vec<Effect>> {
+        let mut pinned = BTreeMap::new();
+        loop {
+            let (planned, mut held) = self.dc.plan(edits, &self.cx)?;
+            let refused = self.admission.refused_moves(&planned, &self.fencing, &mut self.cx);
+            if refused.keys().all(|it| pinned.contains_key(it)) {
+                held.extend(
+                    pinned.into_iter().filter(|(it, _)| !refused.contains_key(it)).flat_map(|it| it.1),
+                );
+                return Ok((planned, held));
+            }
+            refused.keys().for_each(|it| edits.note(it.note(), it.node.clone(), it.resource.clone()));
+            pinned.extend(refused);
+        }
     }
 
     fn apply(&mut self, effect: Effect) {
@@ -113,6 +137,10 @@ impl Node {
     }
 }
 
-fn holds<'a>(fencing: &'a Fencing, admission: &Admission) -> Holds<'a> {
-    Holds { awaits_confirmations: admission.awaits_confirmations(), fences: fencing.records() }
+fn holds<'a>(fencing: &'a Fencing, admission: &'a Admission) -> Holds<'a> {
+    Holds {
+        awaits_confirmations: admission.awaits_confirmations(),
+        fences: fencing.records(),
+        gate: admission.gate(),
+    }
 }

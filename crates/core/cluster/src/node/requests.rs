@@ -161,8 +161,10 @@ impl Node {
                 let mut warnings = changed.warnings;
                 let after = self.cx.replica().version();
                 let configuration = self.use_written(written);
+                if let Some(was) = was.as_ref().filter(|_| after != before) {
+                    self.dc.note_writers_of_change(was, from, client, &self.cx);
+                }
                 if let Some(was) = was.filter(|_| configuration) {
-                    self.dc.note_writers_of_permanent(&was, from, &self.cx);
                     self.cx.store.remember_change(&was, client, &origin, at, &self.cx.membership);
                 }
                 if after != before {

@@ -10,7 +10,7 @@ use crate::dc::Dc;
 use crate::fencing::Fencing;
 use crate::members::Condition;
 use crate::wait::{Published, names};
-use crate::{Body, Feature, NodeId, NodeName, Op, Phase, Remedy, Wait, WaitKind};
+use crate::{Body, Feature, NodeId, NodeName, Op, Phase, Remedy, Unproven, Wait, WaitKind};
 
 /// An operation is listed once it has run for so many seconds.
 const SLOW: i64 = 5;
@@ -59,6 +59,18 @@ impl Status {
         let new = Published { waits, refusals: admission.refusals().to_vec() };
         if let Some(published) = self.waits.publish(new, cx.now.epoch()).filter(|_| cx.has(Feature::Waits)) {
             cx.send(Body::Waits(published));
+        }
+    }
+
+    /// Adds a failed fencing to the waits of the last plan.
+    pub fn publish_also(&mut self, wait: Wait, admission: &Admission, cx: &mut Context) {
+        let is_held_up = |it: &&Unproven| it.missing.iter().any(|(node, _)| wait.nodes.contains(node));
+        let refusals = admission.refusals().iter().filter(is_held_up);
+        let blocked = refusals.map(|it| (it.operation.clone(), it.resource.clone())).collect();
+        let mut waits = self.waits.published.waits.clone();
+        if !waits.iter().any(|it| it.is_same(&wait)) {
+            waits.push(Wait { blocked, ..wait });
+            self.publish_waits(waits, admission, cx);
         }
     }
 
@@ -111,6 +123,19 @@ fn names_of(ids: impl IntoIterator<Item = NodeId>, cx: &Context) -> Vec<NodeName
 }
 
 fn wait_for_quorum(cx: &Context) -> Option<Wait> {
+    if let Some(until) = cx.membership.awaits_daemons_until() {
+        let nodes =
+            names_of(cx.view().hosts.iter().copied().filter(|id| !cx.view().members.contains(id)), cx);
+        let text =
+            format!("quorum does not count while the daemon may still start on {}", names(&nodes, " and "));
+        let wait = Wait::new(
+            WaitKind::NodeStart,
+            nodes.first()?,
+            text,
+            vec![Remedy::Follow, Remedy::StartCluster(nodes.clone())],
+        );
+        return Some(Wait { nodes, deadline: Some(cx.now.epoch_of(until)), ..wait });
+    }
     let is_waiting =
         cx.is_joined() && !cx.view().quorate && cx.options().no_quorum_policy != NoQuorumPolicy::Ignore;
     let absent = cx.config().peers.iter().map(|peer| peer.id).filter(|id| !cx.view().hosts.contains(id));

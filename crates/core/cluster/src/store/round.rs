@@ -305,6 +305,12 @@ impl Store {
         hello.ends = self.ends(membership);
     }
 
+    /// Whether [`Store::drop_stale_status`] would lose a granted ticket or the state of a remote node.
+    pub fn has_shared_status(&self) -> bool {
+        let cib = self.replica.states();
+        cib.status.tickets.iter().any(|it| it.granted) || cib.status.nodes.iter().any(|it| it.remote_node)
+    }
+
     /// No member knows what the last partition with quorum did: tickets and remote nodes are unknown, as after a start of the
     /// whole cluster (rule 4.22.9). Returns the tickets that were granted.
     pub fn drop_stale_status(&mut self, membership: &Membership) -> Vec<String> {

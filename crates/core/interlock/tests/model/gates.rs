@@ -45,7 +45,10 @@ pub struct Job {
 pub enum Event {
     EndRound {
         is_leaving: bool,
+        number: u8,
     },
+    Heard(u8),
+    Unfenced(u8),
     /// The number of hosts whose votes it counts beside those of the members.
     ConsidersRound {
         other_votes: u32,
@@ -76,6 +79,7 @@ pub struct Hello {
     pub gate: GateId,
     pub boot: bool,
     pub saved: SavedId,
+    pub number: u8,
 }
 
 impl Policy for Setup {
@@ -118,7 +122,7 @@ pub struct Gates {
     all: Numbered<Admission<Job>>,
     saved: Numbered<Option<Closed>>,
     steps: FxHashMap<(u8, GateId, Event), (GateId, Reaction)>,
-    joins: FxHashMap<(u8, [Option<Hello>; MAX_HOSTS], Set), GateId>,
+    joins: FxHashMap<(u8, [Option<Hello>; MAX_HOSTS], Set, u8), GateId>,
     checks: FxHashMap<GateId, Set>,
 }
 
@@ -199,7 +203,11 @@ impl Gates {
         let name = |slot: u8, job: Job| format!("{}.{slot}", job.by);
         let mut dropped = Vec::new();
         match event {
-            Event::EndRound { is_leaving } => dropped = daemon.end_round(own.into(), is_leaving, policy).1,
+            Event::EndRound { is_leaving, number } => {
+                dropped = daemon.end_round(own.into(), is_leaving, number.into(), policy).1;
+            }
+            Event::Heard(member) => daemon.gate_mut().note_heard(member.into()),
+            Event::Unfenced(member) => daemon.note_unfencing(member.into(), policy.nodes.into()),
             Event::ConsidersRound { other_votes } => {
                 let has_quorum = |count: usize| count as u32 + other_votes >= policy.quorum();
                 reaction.confirms = daemon.confirmation_due(has_quorum, policy).map(|count| count as u8);
@@ -210,6 +218,7 @@ impl Gates {
                 reaction.released = daemon.take_acknowledged(own.into(), true, policy);
             }
             Event::Left(node) => {
+                daemon.gate_mut().note_heard(node.into());
                 daemon
                     .gate_mut()
                     .left(&self.host(node), RESOURCES.into_iter().take(policy.resources().len()));
@@ -234,7 +243,12 @@ impl Gates {
             },
             Event::Finished(slot, job, outcome) => match self.order(&name(slot, job), job) {
                 Some(order) => daemon.gate_mut().finished(order.id, order.resource, &order.host, outcome),
-                None => daemon.gate_mut().fencing_finished(&name(slot, job), outcome == Outcome::Succeeded),
+                None => {
+                    if policy.storage {
+                        daemon.gate_mut().note_survivors(&name(slot, job), &self.host(job.on));
+                    }
+                    daemon.gate_mut().fencing_finished(&name(slot, job), outcome == Outcome::Succeeded);
+                }
             },
         }
         dropped.extend(self.check_guest(daemon));
@@ -243,12 +257,12 @@ impl Gates {
     }
 
     /// The daemon `own` after a round. `bare`: the hosts that are in the membership without a daemon.
-    pub fn join(&mut self, own: u8, hellos: [Option<Hello>; MAX_HOSTS], bare: Set) -> GateId {
-        if let Some(joined) = self.joins.get(&(own, hellos, bare)) {
+    pub fn join(&mut self, own: u8, hellos: [Option<Hello>; MAX_HOSTS], bare: Set, number: u8) -> GateId {
+        if let Some(joined) = self.joins.get(&(own, hellos, bare, number)) {
             return *joined;
         }
         let summary = |(node, hello): (u32, Option<Hello>)| {
-            let mut summary = self.get(hello?.gate).clone().end_round(node, false);
+            let mut summary = self.get(hello?.gate).clone().end_round(node, false, hello?.number.into());
             summary.boot = self.setup.boots.then_some(hello?.boot).map(|it| it.to_string());
             summary.closed.clone_from(&self.saved.0[hello?.saved as usize]);
             Some((node, summary))
@@ -260,13 +274,15 @@ impl Gates {
             resources: self.setup.resources().map(|it| RESOURCES[it as usize].to_owned()).collect(),
             migratable: Vec::from_iter(migrates.then(|| RESOURCES[0].to_owned())),
             without_daemon: each(bare).map(u32::from).collect(),
+            nodes: self.setup.nodes.into(),
+            number: Some(number.into()),
         };
         let summaries = summaries.iter().map(|(node, summary)| (*node, summary)).collect();
         let mut daemon = self.all.0[hellos[own as usize].map_or(0, |it| it.gate) as usize].clone();
         *daemon.gate_mut() = Gate::join(&summaries, &inventory, &self.setup);
         self.check_guest(&mut daemon);
         let joined = self.all.number(daemon);
-        self.joins.insert((own, hellos, bare), joined);
+        self.joins.insert((own, hellos, bare, number), joined);
         joined
     }
 }

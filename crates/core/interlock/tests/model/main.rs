@@ -16,7 +16,14 @@ const MIGRATING: Setup = Setup { migrate: true, ..TWO };
 /// Clusters with too many states to visit them all.
 const REMOTE: Setup = Setup { remotes: 1, pending: 3, ..TWO };
 const THREE: Setup = Setup { nodes: 3, pending: 3, ..TWO };
-const LARGE: [Setup; 15] = [
+const LARGE: [Setup; 22] = [
+    Setup { numbers: true, restarts: true, migrate: true, pending: 3, ..TWO },
+    Setup { numbers: true, storage: true, restarts: true, all_results: true, pending: 3, ..TWO },
+    Setup { numbers: true, ..THREE },
+    Setup { numbers: true, migrate: true, confirmations: true, boots: true, remotes: 1, ..THREE },
+    Setup { numbers: true, restarts: true, quorum_node: true, ..THREE },
+    Setup { numbers: true, restarts: true, limit: 2, nodes: 4, ..THREE },
+    Setup { numbers: true, nodes: 5, ..THREE },
     REMOTE,
     THREE,
     Setup { migrate: true, all_results: true, ..REMOTE },
@@ -78,6 +85,13 @@ fn two_nodes_with_restarts_and_reboots_in_all_states() {
 
 #[test]
 #[ignore = "takes long: cargo xtask test runs it"]
+fn two_nodes_with_remembered_ends_or_storage_fencing_in_all_states() {
+    holds_in_all_states(Setup { numbers: true, ..TWO });
+    holds_in_all_states(Setup { storage: true, ..TWO });
+}
+
+#[test]
+#[ignore = "takes long: cargo xtask test runs it"]
 fn each_assumption_is_needed() {
     let found = [
         exhaustive(Setup { broken: Broken::ProbeOvertakes, ..TWO }),
@@ -90,6 +104,8 @@ fn each_assumption_is_needed() {
             3000,
         ),
         exhaustive(Setup { broken: Broken::RingChangeIgnored, restarts: true, ..TWO }),
+        random_runs(Setup { broken: Broken::NumberIsNotStored, numbers: true, ..THREE }, 3000),
+        exhaustive(Setup { broken: Broken::UnfencingIgnored, storage: true, ..TWO }),
     ];
     let problems = found.map(|finding| finding.map_err(|(problem, _)| problem));
     assert!(problems.iter().all(|it| *it == Err(Problem::DoubleStart)), "{problems:?}");

@@ -113,7 +113,7 @@ fn group(step: Step) -> usize {
         Step::Agent { .. } => 6,
         Step::Order(job) if job.kind.is_gated() => 7,
         Step::Order(_) => 8,
-        Step::Confirms(_) | Step::Acknowledges { .. } => 9,
+        Step::Confirms(_) | Step::Acknowledges { .. } | Step::Speaks(_) | Step::Unfences(_) => 9,
         Step::Happens(_) | Step::Reported(_) => 10,
     }
 }

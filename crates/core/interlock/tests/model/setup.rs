@@ -18,6 +18,8 @@ pub enum Broken {
     LeaverStaysTrusted,
     ConfirmedHostReturns,
     RingChangeIgnored,
+    NumberIsNotStored,
+    UnfencingIgnored,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -44,6 +46,11 @@ pub struct Setup {
     pub restarts: bool,
     /// The service is neither started nor probed on the last cluster node.
     pub quorum_node: bool,
+    /// Nodes store the numbers of their rounds with quorum, and daemons remember ends. With two nodes the number stays 1.
+    pub numbers: bool,
+    /// Fencing only cuts a host off from the storage, and a node unfences itself while the service does not run there. No node
+    /// leaves: one that returns behind a split can fence the other just before that unfences itself, which is a known issue.
+    pub storage: bool,
     pub broken: Broken,
 }
 
@@ -61,6 +68,8 @@ impl Setup {
         confirmations: false,
         restarts: false,
         quorum_node: false,
+        numbers: false,
+        storage: false,
         broken: Broken::Nothing,
     };
 

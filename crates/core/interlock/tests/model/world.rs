@@ -45,6 +45,10 @@ pub struct State {
     /// The hosts of each node's membership, with or without a daemon; empty once that has changed.
     hosts: [Set; MAX_HOSTS],
     saved: [SavedId; MAX_HOSTS],
+    /// On each node's disk: the number of its last round with quorum.
+    numbers: [u8; MAX_HOSTS],
+    /// The hosts that are cut off from the storage.
+    cut_off: Set,
     /// Jobs whose results are yet to be delivered.
     slots: [Option<(Job, Option<Outcome>)>; 3],
 }
@@ -64,6 +68,9 @@ pub enum Step {
     /// The others hear the order to leave; the node itself may not.
     Leaves(u8),
     Confirms(u8),
+    /// The others hear any message of this member.
+    Speaks(u8),
+    Unfences(u8),
     Acknowledges {
         member: u8,
         asker: u8,
@@ -119,6 +126,8 @@ impl World {
             all.extend(
                 [Step::DaemonRestarts, Step::StopsHearing, Step::Leaves, Step::Confirms].map(|it| it(by)),
             );
+            all.extend(setup.numbers.then_some(Step::Speaks(by)));
+            all.extend(setup.storage.then_some(Step::Unfences(by)));
             all.extend((0..setup.nodes).map(|member| Step::Acknowledges { member, asker: by }));
             all.extend(setup.hosts().flat_map(|on| self.jobs(by, on)).map(Step::Order));
         }
@@ -166,11 +175,28 @@ impl World {
             Step::DaemonRestarts(node) => self.restart(s, node),
             Step::StopsHearing(node) => self.end_round(s, node, false),
             Step::Leaves(node) => {
+                need(!self.setup.storage)?;
                 self.deliver(s, s.rings[node as usize] & !(1 << node), Event::Left(node));
                 self.end_round(s, node, self.setup.broken != Broken::LeaverStaysTrusted);
                 s.saved[node as usize] = 0;
             }
             Step::Confirms(node) => self.confirm(s, node)?,
+            Step::Speaks(node) => self.deliver(s, s.rings[node as usize], Event::Heard(node)),
+            Step::Unfences(node) => {
+                let is_idle = s.agents[SERVICE as usize][node as usize].is_none();
+                // the order and its result reach all members, or a new round comes first
+                let ring = s.rings[node as usize];
+                need(
+                    ring != 0
+                        && self.members(s, node) & !ring == 0
+                        && is_idle
+                        && !has(s.active[SERVICE as usize], node),
+                )?;
+                s.cut_off &= !(1 << node);
+                if self.setup.broken != Broken::UnfencingIgnored {
+                    self.deliver(s, ring, Event::Unfenced(node));
+                }
+            }
             Step::Acknowledges { member, asker } => {
                 need(has(s.rings[asker as usize], member) && s.queued != [0, 0])?;
                 // it has confirmed the round before, if it does so at all
@@ -190,6 +216,10 @@ impl World {
                 let ring = s.rings[job.by as usize];
                 need(ring != 0)?;
                 self.deliver(s, ring, Event::Finished(slot, job, outcome?));
+                // a daemon ends when it hears of its own fencing
+                if self.setup.storage && job.kind == Kind::Fence && has(ring, job.on) {
+                    self.restart(s, job.on);
+                }
             }
         }
         if self.setup.guest && s.active[LAUNCHER as usize] == 0 {
@@ -239,7 +269,7 @@ impl World {
     fn end_round(&mut self, s: &mut State, own: u8, is_leaving: bool) {
         s.rings[own as usize] = 0;
         s.rings.iter_mut().for_each(|ring| *ring &= !(1 << own));
-        self.deliver(s, 1 << own, Event::EndRound { is_leaving });
+        self.deliver(s, 1 << own, Event::EndRound { is_leaving, number: s.numbers[own as usize] });
         if !self.gates.get(s.gates[own as usize]).is_trusted(own.into()) {
             let others = s.witnesses.iter_mut().enumerate().filter(|(host, _)| *host != own as usize);
             others.for_each(|(_, witnesses)| *witnesses &= !(1 << own));
@@ -294,21 +324,33 @@ impl World {
     fn round(&mut self, s: &mut State, members: Set, complete: Set, bare: Set) -> Option<()> {
         need(each(bare).all(|node| s.gates[node as usize] == 0) && bare & s.off == 0)?;
         s.off &= !members;
+        let number = self.number_of_round(s, members, bare)?;
         self.change_membership(s, members | bare, members | bare);
         for node in each(members) {
             self.end_round(s, node, false);
             s.saved[node as usize] = self.gates.reopen(s.saved[node as usize], members);
         }
         let hellos = std::array::from_fn(|node| {
-            let hello = Hello { gate: s.gates[node], boot: has(s.boots, node as u8), saved: s.saved[node] };
+            let (gate, boot) = (s.gates[node], has(s.boots, node as u8));
+            let hello = Hello { gate, boot, saved: s.saved[node], number: s.numbers[node] };
             has(members, node as u8).then_some(hello)
         });
         for node in each(complete) {
             (s.gates[node as usize], s.rings[node as usize]) =
-                (self.gates.join(node, hellos, bare), complete);
+                (self.gates.join(node, hellos, bare, number), complete);
+            s.numbers[node as usize] = number;
         }
         s.witnesses.iter_mut().filter(|it| **it & members != 0).for_each(|it| *it |= complete);
         Some(())
+    }
+
+    /// `None` once the numbers are used up.
+    fn number_of_round(&self, s: &State, members: Set, bare: Set) -> Option<u8> {
+        if !self.setup.numbers || self.setup.nodes == 2 || self.setup.broken == Broken::NumberIsNotStored {
+            return Some(self.setup.numbers.into());
+        }
+        let last = each(members).map(|node| s.numbers[node as usize]).max()?;
+        last.checked_add(((members | bare).count_ones() >= self.setup.quorum()).into())
     }
 
     fn order(&mut self, s: &mut State, job: Job) -> Option<()> {
@@ -351,6 +393,7 @@ impl World {
         need(is_idle || job.kind == Kind::Fence || self.setup.broken == Broken::ProbeOvertakes)?;
         let mut outcome = Outcome::Succeeded;
         match job.kind {
+            Kind::Fence if self.setup.storage => s.cut_off |= 1 << job.on,
             Kind::Fence => self.cut_power(s, job.on, self.setup.broken != Broken::FencingSparesDaemon),
             Kind::Stop => s.active[job.resource as usize] &= !(1 << job.on),
             Kind::Demote => s.promoted &= !(1 << job.on),
@@ -367,7 +410,8 @@ impl World {
 
     pub fn is_safe(&self, s: &State) -> bool {
         let copies = if self.setup.roles { s.promoted } else { s.active[SERVICE as usize] };
-        copies.count_ones() <= self.setup.limit && s.active[LAUNCHER as usize].count_ones() <= 1
+        (copies & !s.cut_off).count_ones() <= self.setup.limit
+            && s.active[LAUNCHER as usize].count_ones() <= 1
     }
 
     /// Once faults end, a start is admitted again, with all nodes and with a bare quorum.
@@ -379,6 +423,7 @@ impl World {
 
     /// Two passes of stops on reachable hosts and fencings of absent nodes must be enough, only where the gate asks for them.
     fn recovers_with(&mut self, mut s: State, members: Set) -> bool {
+        s.numbers.iter_mut().for_each(|it| *it = (*it).min(u8::MAX - 1));
         self.round(&mut s, members, members, 0);
         let (mut gate, count) = (s.gates[0], members.count_ones() as u8);
         for on in self.setup.hosts().chain(self.setup.hosts()) {

@@ -6,7 +6,7 @@ use transition::{Action, Limits, Outcome, Work as Kind};
 
 use super::job::{history_name, order};
 use super::limits::{Allowance, Usage};
-use super::runner::{Runner, Sent, fenced_guest};
+use super::runner::{Runner, Sent, fenced_guest, fencing_target};
 use super::{Effect, Facts};
 use crate::NodeName;
 use crate::executor::Job;
@@ -14,7 +14,7 @@ use crate::history::InFlightKey;
 use crate::load::Load;
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, Forget, PlanNotice, Task, Work};
-use crate::operation::{FenceAction, Op, OperationKey};
+use crate::operation::{Op, OperationKey};
 use crate::output::BATCH_DELAY;
 use crate::planner::in_flight_key;
 use crate::remote::host::VACATED;
@@ -186,6 +186,10 @@ impl Runner {
                 };
                 batch.effects.extend(resource.map(clear).map(Effect::Send));
             }
+            // the scheduler does not believe that while the history shows the connection on a lost node
+            (Kind::Fence, _) if fencing_target(&action).is_some_and(facts.is_fenced_remote) => {
+                self.finish(action.id, true);
+            }
             (Kind::Fence, _) => batch.effects.push(Effect::Fence { transition: self.id(), action }),
             (Kind::Forget | Kind::RemoveHistory, _) => {
                 let Some(resource) = resource else { return self.finish(action.id, false) };
@@ -210,10 +214,18 @@ impl Runner {
             self.walker.graph().actions().any(|it| is_meant(it) && self.walker.is_open(it.id))
         };
         match action.work() {
+            // a reset would cut off a clean stop, and a database would need crash recovery (rule 4.33.10)
+            Kind::Fence if fencing_target(action).is_some() => {
+                let is_online = facts.members().id(node).is_some() || facts.history().is_connected(node);
+                let target = facts.any_node(node).filter(|_| is_online);
+                facts.history().busy_operations().any(|(key, it)| {
+                    Some(&key.node) == target.as_ref()
+                        && matches!(it.entry.operation, Op::Stop | Op::Demote | Op::MigrateTo)
+                })
+            }
             // a remote node is not unfenced before its connection has started (rule 4.56.5)
             Kind::Fence => {
-                FenceAction::of(action) == FenceAction::On
-                    && facts.members().id(node).is_none()
+                facts.members().id(node).is_none()
                     && !facts.history().is_connected(node)
                     && is_to_come(&|it| starts(it, node))
             }

@@ -32,7 +32,7 @@ use crate::output::Outgoing;
 use crate::request::TransitionStatus;
 use crate::{ExecutionStatus, ExitCode, NodeName, Scope};
 pub use idle::IdleWork;
-pub use moves::{Moves, Place};
+pub use moves::{Moves, Place, moves};
 use runner::Runner;
 pub use runner::fencing_target;
 use schedule::{FollowUp, Schedule};
@@ -70,6 +70,8 @@ pub(crate) struct Facts<'a> {
     pub is_doubted: &'a dyn Fn(&str) -> bool,
     /// The interlock is about to trust the members. Until then, the next join round would forget a clean leave.
     pub awaits_confirmations: bool,
+    /// Whether this remote node was fenced, and has not been connected since.
+    pub is_fenced_remote: &'a dyn Fn(&str) -> bool,
     /// Only while a member has no interlock.
     pub migrations: Option<&'a OpenMigrations<'a>>,
 }

@@ -31,7 +31,7 @@ pub struct Moves {
 }
 
 /// The places that the graph's moves leave, and those that they reach, for each resource and role.
-fn moves(graph: &Graph) -> impl Iterator<Item = (BTreeSet<Place>, BTreeSet<Place>)> {
+pub fn moves(graph: &Graph) -> impl Iterator<Item = (BTreeSet<Place>, BTreeSet<Place>)> + use<> {
     let mut all: BTreeMap<(String, bool), [BTreeSet<Place>; 2]> = BTreeMap::new();
     let ends = graph.actions().any(|it| matches!(&*it.operation, "stop" | "demote"));
     for action in graph.actions().filter(|_| ends) {

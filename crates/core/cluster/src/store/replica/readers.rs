@@ -34,6 +34,10 @@ impl Replica {
         let elements = || configuration.into_iter().flat_map(Element::descendants);
         let shared: BTreeSet<&str> = elements().filter_map(|it| it.attr("id-ref")).collect();
         let mut readers: BTreeMap<String, Scope> = BTreeMap::new();
+        // a capacity decides where any resource fits
+        for pair in elements().filter(|it| it.name() == "utilization").flat_map(Element::children) {
+            readers.extend(pair.attr("name").map(|name| (name.to_owned(), Scope::All)));
+        }
         for element in elements() {
             for name in REFERENCES.into_iter().filter_map(|it| element.attr(it)) {
                 let ids = resources_around(element, &shared);
