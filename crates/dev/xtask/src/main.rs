@@ -52,7 +52,7 @@ cargo xtask COMMAND
                               mutated inputs for the parsers and the scheduler; 'fuzz --help' says more
   soak [--minutes N] [--seeds N] [--first SEED]
                               generated scenarios of simulated clusters, going on where the last ones stopped;
-                              a second copy, or a kind of failure that is not among the known faults, is an error
+                              a failure that the known faults do not list by its seed is an error
   soak NAME...                these system tests of 'test --full' (root); 'live' is all but the lab's, 'vms' those on VMs
   random [--nodes N] [--steps N] [--seed N] [--pacemaker] [FILE]
                               random faults on a packaged cluster, with its behaviour and its statements graded

@@ -101,7 +101,7 @@ struct Tally {
     sources: String,
     next: u64,
     seeds: u64,
-    /// The first seed of each batch with a second copy or an unknown kind of failure.
+    /// The first seed of each batch with a failure that is not listed.
     broken: BTreeSet<u64>,
 }
 
@@ -140,7 +140,7 @@ fn soak(runner: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<b
     let (begun, mut has_passed) = (Instant::now(), true);
     while begun.elapsed() < time && tally.next < last {
         let count = BATCH.min(last - tally.next);
-        if !play(runner, &format!("wide {} {count} --known kinds", tally.next))? {
+        if !play(runner, &format!("wide {} {count}", tally.next))? {
             tally.broken.insert(tally.next);
             has_passed = false;
         }

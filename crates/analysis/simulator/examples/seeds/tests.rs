@@ -11,8 +11,7 @@ use super::wide::Sources;
 
 /// The gate and `cargo xtask soak` run these commands too, with other numbers.
 const GENERATED: [&str; 2] = ["wide 1 1", "routine 1 1"];
-const OTHERS: [&str; 4] =
-    ["wide 1", "regressions", "stories --only hang --every 1000", "bugs 1 1 --known kinds"];
+const OTHERS: [&str; 4] = ["wide 1", "regressions", "stories --only hang --every 1000", "bugs 1 1"];
 
 const KNOWN: &str = "[too many copies]\ntwins: A service runs twice.\nruns: wide-2\n";
 
@@ -83,7 +82,7 @@ impl Inputs {
 }
 
 fn searches() -> impl Iterator<Item = String> {
-    let options = ["", " --known kinds", " --known record"];
+    let options = ["", " --known record"];
     let generated = GENERATED.into_iter().flat_map(move |search| options.map(|it| format!("{search}{it}")));
     generated.chain(OTHERS.map(str::to_owned))
 }
@@ -134,19 +133,19 @@ fn a_known_violation_hides_no_later_double_start() {
 #[test]
 fn a_double_start_passes_only_under_its_own_seed() {
     let inputs = Inputs::new(double_start, KNOWN);
-    for option in ["runs", "kinds", "record"] {
+    for option in ["runs", "record"] {
         assert!(inputs.passes(&format!("wide 2 1 --known {option}")), "{option}");
         assert!(!inputs.passes(&format!("wide 2 2 --known {option}")), "{option}");
     }
 }
 
 #[test]
-fn another_known_kind_passes_only_with_an_option_or_under_its_seed() {
+fn another_known_kind_passes_only_once_its_seed_is_recorded() {
     let generate =
         |_| scenario("primitive idle Dummy meta target-role=Stopped;start;expect placement;kill c");
     let inputs = Inputs::new(generate, "[idle is active on []]\nidle: It does not run.\n");
-    let searches = ["wide 1 1", "wide 1 1 --known kinds", "wide 1 1 --known record", "wide 1 1"];
-    assert_eq!(searches.map(|search| inputs.passes(search)), [false, true, true, true]);
+    let searches = ["wide 1 1", "wide 1 1 --known record", "wide 1 1"];
+    assert_eq!(searches.map(|search| inputs.passes(search)), [false, true, true]);
 }
 
 #[test]

@@ -28,8 +28,7 @@ seeds play FILE...       print scenario files with their traces
     --every N            stories: only every Nth delivery
     --only WORD          stories: only the faults that begin with it, such as restart
     --known runs         wide, routine, bugs: results must be those in tests/known-faults.txt (the default)
-    --known kinds        only a second copy, or a kind of failure that is not in that list, is an error
-    --known record       the same, and the list's other runs are brought up to date";
+    --known record       write the results into that list; a second copy or a new kind of failure is still an error";
 
 /// After this many attempts a scenario is written as it is; `seeds play FILE --out FOLDER` shrinks it further.
 const SHRINK_ATTEMPTS: usize = 300;
@@ -41,7 +40,6 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 enum Known {
     #[default]
     Runs,
-    Kinds,
     Record,
 }
 
@@ -92,9 +90,8 @@ pub fn run(mut arguments: &[&str], sources: Sources) -> Outcome<bool> {
             "--known" => {
                 search.known = match *value {
                     "runs" => Known::Runs,
-                    "kinds" => Known::Kinds,
                     "record" => Known::Record,
-                    _ => return Err(format!("--known is runs, kinds or record, not '{value}'").into()),
+                    _ => return Err(format!("--known is runs or record, not '{value}'").into()),
                 }
             }
             "--bug" => {

@@ -2,6 +2,7 @@
 
 mod consistency;
 mod hosts;
+mod next_start;
 mod observer;
 mod restart;
 mod tools;

@@ -4,7 +4,7 @@ use cluster::{Node, Phase, Request};
 use language::Place;
 
 use super::play::{LONGEST, Player};
-use crate::invariants::recovery;
+use crate::invariants::{copies, recovery};
 use crate::world::AgentRules;
 
 /// How often hosts are started again: fencing and shutdowns that were pending still take them down.
@@ -23,6 +23,8 @@ impl Player {
                 self.world.power_off(name);
             }
         }
+        // that may have been the last daemon
+        copies::after_step(&mut self.world);
         self.heal();
         let mut outcome = self.check_recovery();
         if outcome.is_err() && recovery::waits_for_unmanaged_remote(&self.world) {
@@ -86,6 +88,7 @@ impl Player {
         }
         // a cleanup must not be what brings the services back
         self.check_progress();
+        self.check_next_start();
         let first = self
             .world
             .hosts

@@ -44,6 +44,7 @@ pub(super) struct Checks {
     causes: bool,
     pub consistency: bool,
     pub constraints: bool,
+    pub next_start: bool,
     replay: bool,
     transitions: bool,
 }
@@ -132,11 +133,12 @@ impl Setup {
                 [what] if what.text == "consistency" => self.checks.consistency = true,
                 [what] if what.text == "constraints" => self.checks.constraints = true,
                 [what] if what.text == "transitions" => self.checks.transitions = true,
+                [what] if what.text == "next-start" => self.checks.next_start = true,
                 [what] if what.text == "replay" => self.checks.replay = true,
                 _ => {
                     return Err(Fault::new(
                         keyword.place,
-                        "expected: check all|copies|consistency|constraints|replay|transitions",
+                        "expected: check all|copies|consistency|constraints|next-start|replay|transitions",
                     ));
                 }
             },

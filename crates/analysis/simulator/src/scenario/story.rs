@@ -8,7 +8,7 @@ use super::{Beginning, Failure, no_files, parse};
 use crate::sabotage::Sabotage;
 
 /// What may happen to a cluster node, written `@`.
-const NODE_FAULTS: [&str; 10] = [
+const NODE_FAULTS: [&str; 11] = [
     "restart unnoticed @\nrecover",
     "power off @\nrecover without @",
     "messages get lost\nafter 0s power off @\nrecover",
@@ -19,6 +19,7 @@ const NODE_FAULTS: [&str; 10] = [
     "messages get lost\nafter 0s split @\nafter 500ms heal\nrecover",
     "hang @\nafter 3m recover",
     "stop @\nrecover without @",
+    "fence @\nrecover",
 ];
 
 /// What may happen to a remote or guest node.

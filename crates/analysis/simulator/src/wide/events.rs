@@ -127,6 +127,14 @@ const FAULTS: &[(&str, &[&str])] = &[
     ("remote network", &["packets REMOTE take LATENCY|repair REMOTE", "claim REMOTE"]),
 ];
 
+/// Orders of starts and stops without quorum. Only some seeds have them, beside their other kinds.
+const RESTARTS: &[&str] = &[
+    "stop NODE|corosync NODE|start NODE",
+    "stop MOST|corosync node2|start node2|start ALL",
+    "stop MOST|restart node1|start node2|start ALL",
+    "stop MOST|start node2|stop node1|start ALL",
+];
+
 /// The kinds in [`FAULTS`] in which nothing fails.
 const ROUTINE: [&str; 9] = [
     "shutdown",
@@ -248,6 +256,7 @@ pub(super) fn draw(
     cluster: &mut Cluster,
     mut late: Vec<Setting>,
     has_faults: bool,
+    has_restarts: bool,
     random: &mut Random,
 ) -> Vec<String> {
     let mut lines = speeds(cluster, random);
@@ -259,6 +268,7 @@ pub(super) fn draw(
         .collect();
     let mut kinds = vec![MOVES];
     kinds.extend((0..random.between(2, 5)).map(|_| possible.remove(random.below(possible.len())).1));
+    kinds.extend(has_restarts.then_some(RESTARTS));
     let (mut left, mut open) = (random.between(4, 10), Vec::<Sequence>::new());
     let mut deleted: Vec<String> = Vec::new();
     let mut waits = random.chance(80);

@@ -53,7 +53,7 @@ impl KnownFaults {
         self.scenarios.values().any(|it| it == kind)
     }
 
-    /// Whether a run that is not listed may fail in this way, because a known fault does. A second copy never may.
+    /// Whether a run that fails in this way can be added to the list, because a known fault does. A second copy never can.
     #[must_use]
     pub fn excuses(&self, failure: &Failure) -> bool {
         !failure.is_second_copy() && self.has_kind(&failure.kind())

@@ -62,8 +62,8 @@ fn scenario(seed: u64, has_faults: bool) -> String {
     cluster.serialize(&mut own);
     let mut lines = cluster.lines();
     lines.extend(writers::of_actions(&cluster, &mut own));
-    lines.push("check all".to_owned());
-    let events = events::draw(&mut cluster, late, has_faults, &mut random);
+    lines.extend(["check all", "check next-start"].map(str::to_owned));
+    let events = events::draw(&mut cluster, late, has_faults, has_faults && seed % 10 == 9, &mut random);
     let is_waived = |line: &String| BEYOND_CONSTRAINTS.iter().any(|words| line.contains(words));
     if is_plain && !lines.iter().chain(&events).any(is_waived) {
         lines.push("check constraints".to_owned());
@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     /// Lines of the scenario language that no seed has, with the reason.
-    const EXEMPT_EVENTS: [(&str, &str); 18] = [
+    const EXEMPT_EVENTS: [(&str, &str); 16] = [
         ("tool", "it sends the requests that the other events send; the scenario 'remote-tools' has it"),
         ("checker", "reports change no decision; the scenario 'host-reports' has it"),
         ("waits", "it belongs to 'checker'"),
@@ -88,9 +88,7 @@ mod tests {
         ("explains", "it belongs to 'checker'"),
         ("orders", "it belongs to 'checker'"),
         ("lists", "it belongs to 'checker'"),
-        ("restart", "it is a crash and a start"),
-        ("unnoticed", "it belongs to 'restart'; the stories have it"),
-        ("corosync", "only the scenarios 'pending-node*' have it"),
+        ("unnoticed", "it only adds a check to 'restart'; the stories have it"),
         ("load", "nodes start with the configuration on their disks"),
         ("expect", "constraints that are drawn may keep a service down"),
         ("placement", "it belongs to 'expect'"),

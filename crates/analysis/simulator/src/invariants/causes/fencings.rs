@@ -10,7 +10,7 @@ use cib::options::NoQuorumPolicy;
 use cib::rule::RuleInput;
 use cib::{Cib, base_name};
 use cluster::{EventKind, FenceRecord, FenceState, NodeId};
-use scheduler::model::Model;
+use scheduler::model::{Model, Resource};
 
 use crate::invariants::copies::{pairs, primitives};
 use crate::invariants::{has_held, plan};
@@ -28,6 +28,8 @@ pub(in crate::invariants) struct Accounts {
     /// All members report a fencing; these have been judged, and these have succeeded.
     started: BTreeSet<String>,
     done: BTreeSet<String>,
+    /// The incarnations that have been members.
+    joined: BTreeSet<(NodeId, u32)>,
     /// From the start of the cluster until it is idle with quorum.
     startup: Option<Startup>,
     /// A service was told to migrate since the cluster was last idle.
@@ -51,6 +53,8 @@ struct Account {
     leaving: Option<u32>,
     /// Until the host is back.
     end: Option<End>,
+    /// The same from then on, until it has joined.
+    former_end: Option<End>,
     /// Of a remote node: the cluster node that connected last.
     holder: Option<String>,
 }
@@ -83,7 +87,16 @@ impl End {
 
     fn of_leave(world: &World, host: &str, witnesses: Vec<NodeId>) -> End {
         let cib = witnesses.first().and_then(|id| Some(world.hosts[id].node.as_ref()?.cib()));
-        let is_held = cib.is_some_and(|cib| has_held(&plan(world, &cib).model));
+        // the history may show a service that has ended, and a host that does not answer probes may have any
+        let is_held = cib.is_some_and(|cib| {
+            let model = plan(world, &cib).model;
+            let is_own = |node: &scheduler::model::NodeId| *model.nodes[*node].name == *host;
+            let is_possible = |it: &Resource| {
+                it.active_on.iter().any(is_own)
+                    || world.agents.is_broken(world.id(host), host, &it.configured_id, None)
+            };
+            has_held(&model) && model.resources.values().any(|it| it.is_primitive() && is_possible(it))
+        });
         let has_services = world.services().any(|(name, active, _)| name == host && !active.is_empty());
         End::new(
             if is_held || has_services { How::LeftInMaintenance } else { How::Left },
@@ -137,7 +150,8 @@ impl Accounts {
         let mut gone = Vec::new();
         for host in world.hosts.values() {
             let account = self.of(&host.name);
-            account.end.take_if(|end| end.run != host.runs);
+            account.former_end =
+                account.end.take_if(|end| end.run != host.runs).or(account.former_end.take());
             let has_left =
                 account.leaving == Some(host.runs) && host.ended.as_ref().is_some_and(|(code, _)| *code == 0);
             if account.end.is_none() && has_left {
@@ -180,9 +194,15 @@ impl Accounts {
             EventKind::Joined { members, .. } => {
                 // a daemon outlives storage fencing, and may come back
                 if members.len() > 1 && world.hosts[&id].node.is_some() {
-                    self.of(&world.hosts[&id].name).end = None;
+                    let account = self.of(&world.hosts[&id].name);
+                    (account.end, account.former_end) = (None, None);
                 }
                 let members = || members.iter().map(|name| incarnation(world, world.id(name)));
+                // these start a cluster of their own, whatever runs behind a split
+                if members().all(|it| !self.joined.contains(&it)) {
+                    self.startup.get_or_insert(Startup::Begun);
+                }
+                self.joined.extend(members());
                 for end in self.hosts.values_mut().filter_map(|account| account.end.as_mut()) {
                     if members().any(|member| end.witnesses.contains(&member)) {
                         end.witnesses.insert(incarnation(world, id));
@@ -210,6 +230,9 @@ impl Accounts {
             EventKind::FenceDone(record) if record.takes_down() && record.state == FenceState::Done => {
                 self.note_success(world, id, record);
             }
+            EventKind::FenceDone(record) if record.state == FenceState::Done => {
+                self.note_unfencing(world, id)
+            }
             _ => {}
         }
         None
@@ -234,6 +257,15 @@ impl Accounts {
             }
             "stop" => account.end.iter_mut().for_each(|end| _ = end.witnesses.insert(incarnation(world, id))),
             _ => {}
+        }
+    }
+
+    /// Without a majority, an absent host may have done the same, so its storage fencing has to be repeated.
+    fn note_unfencing(&mut self, world: &World, id: NodeId) {
+        let is_near = |host: &&Host| host.node.is_some() && world.bus.part(host.id) == world.bus.part(id);
+        if world.hosts.values().filter(is_near).count() * 2 <= world.hosts.len() {
+            let cut_off = world.hosts.values().filter(|it| !is_near(it) && world.lacks_storage(&it.name));
+            cut_off.for_each(|it| self.of(&it.name).has_fault = true);
         }
     }
 
@@ -265,15 +297,16 @@ impl Accounts {
         let is_repeat_allowed = self.has_migration
             || self.startup == Some(Startup::MembershipChanged)
             || self.startup.is_some() && allows_migration(&cib);
+        let is_unknown = |end: &End| !end.witnesses.contains(&incarnation(world, requester));
         let account = self.of(target);
         let problem = match &account.end {
             _ if account.has_fault => return None,
             None if world.remotes.contains_key(target) && account.holder.is_none() => return None,
             None if was_ticket_lost => return None,
+            // it is starting, but the DC has heard neither of that nor of its end
+            None if account.former_end.as_ref().is_some_and(is_unknown) => return None,
             None => "has no fault",
-            Some(end) if is_repeat_allowed || !end.witnesses.contains(&incarnation(world, requester)) => {
-                return None;
-            }
+            Some(end) if is_repeat_allowed || is_unknown(end) => return None,
             Some(End { how: How::LeftInMaintenance | How::Survived, .. }) => return None,
             Some(End { how: How::Left, .. }) => "has left cleanly",
             Some(End { how: How::Fenced | How::Confirmed, .. }) => "was fenced already",

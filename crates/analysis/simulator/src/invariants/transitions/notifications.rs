@@ -100,7 +100,10 @@ impl Round {
         plan.graph.synapses.iter().any(|synapse| {
             let (action, meta) = (&synapse.action, |name| synapse.action.meta(name).map(|value| &**value));
             action.node.as_ref().is_some_and(|node| *node.name == *host)
-                && action.primitive.as_ref().is_some_and(|it| base_name(&it.id) == base_name(instance))
+                && action
+                    .primitive
+                    .as_ref()
+                    .is_some_and(|it| [instance, base_name(instance)].contains(&&*it.id))
                 && (meta("notify_type"), meta("notify_operation")) == (Some(moment), change(job))
                 && synapse.triggers.iter().all(|trigger| trigger.is_pseudo())
         })
