@@ -127,7 +127,10 @@ prepare_early() {
 }
 
 # status_has FILTER: this filter of jq is true of the node's status.
-status_has() { curl -sSf --unix-socket /run/systole/api.sock http://node/v1/status | jq -e "$1" >/dev/null; }
+status_has() {
+    local status
+    status=$(curl -sSf --unix-socket /run/systole/api.sock http://node/v1/status) && jq -e "$1" <<<"$status" >/dev/null
+}
 
 # Waits until all services are at home, the cluster is idle, and the switch is believed about every host.
 await_early() {

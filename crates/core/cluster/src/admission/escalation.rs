@@ -103,7 +103,9 @@ impl Escalation {
 
     /// Has the steps on these nodes begin again. Returns whether one of them had failed.
     pub fn retry(&mut self, is_meant: impl Fn(&AnyNode) -> bool) -> bool {
-        self.failed.extract_if(.., |(node, _), _| is_meant(node)).count() > 0
+        let before = self.failed.len();
+        self.failed.retain(|(node, _), _| !is_meant(node));
+        self.failed.len() < before
     }
 
     /// Node and resource of each check that has given no proof.
