@@ -105,6 +105,9 @@ pub enum Feature {
     FalseFencingIsNoProof,
     /// The interlock remembers the ends of nodes across times without quorum, and a node that it has closed is down.
     RememberedEnds,
+    /// Hellos have what a restarted daemon's predecessor knew of remote nodes and shutdown locks, and a new connection keeps a
+    /// failure with `on-fail=block`.
+    LastingRemoteStates,
 }
 
 impl Feature {
@@ -136,7 +139,11 @@ impl Feature {
             | Waits
             | HostChecks => 4,
             // 0.5.0
-            RevocationUntilDeparture | OwnWritesDoNotWin | FalseFencingIsNoProof | RememberedEnds => 5,
+            RevocationUntilDeparture
+            | OwnWritesDoNotWin
+            | FalseFencingIsNoProof
+            | RememberedEnds
+            | LastingRemoteStates => 5,
         };
         level >= first
     }

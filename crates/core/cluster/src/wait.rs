@@ -50,6 +50,8 @@ pub enum WaitKind {
     UnmanagedNode,
     /// Neither a probe nor a stop has proved the resource absent.
     ProofFailed,
+    /// An agent's attribute aborts one transition after another.
+    AgentLoop,
     /// A move would undo the last one.
     HeldMove,
 }
@@ -91,6 +93,11 @@ pub enum Remedy {
     /// End the maintenance of a node, or have its connection managed.
     Manage(NodeName),
     Fence(NodeName),
+    /// Repair the agent of one of these resources, and leave them alone until then.
+    EndLoop {
+        attribute: String,
+        resources: Vec<String>,
+    },
     Stickiness(String),
     /// A cleanup is new input, which releases a held move.
     Release(String),
@@ -157,6 +164,7 @@ impl Remedy {
             Remedy::RepairUnfencing(node) => format!("stonith_admin --unfence {node}"),
             Remedy::Release(resource) => format!("pcs resource cleanup {resource}"),
             Remedy::RepairAgent { resource, node } => format!("pcs resource refresh {resource} node={node}"),
+            Remedy::EndLoop { resources, .. } => format!("pcs resource unmanage {}", resources.join(" ")),
             Remedy::Manage(node) => format!("systole why {node}"),
             Remedy::Stickiness(resource) => {
                 format!("pcs resource meta {resource} resource-stickiness=INFINITY")
@@ -187,6 +195,10 @@ impl fmt::Display for Remedy {
                     "make the agent of {resource} work on {node}, stop the service there, and run '{command}'"
                 )
             }
+            Remedy::EndLoop { attribute, .. } => write!(
+                f,
+                "have the agent keep {attribute} unchanged, or private ('attrd_updater -p'); until then, '{command}' ends the loop"
+            ),
             Remedy::Manage(node) => {
                 write!(
                     f,

@@ -198,12 +198,12 @@ impl<J> Admission<J> {
     }
 
     /// K11: a member has got its storage back. Without a majority of the `nodes`, the other side may have fenced it, and counts
-    /// on that.
-    pub fn note_unfencing(&mut self, member: u32, nodes: usize) {
+    /// on that. `has_quorum`: these members can act all the same, so a node that has left can too.
+    pub fn note_unfencing(&mut self, member: u32, nodes: usize, has_quorum: bool) {
         self.gate.overtake_fencings(|it| *it == Host::Node(member));
         if self.gate.members().len() * 2 <= nodes {
             self.held.clear();
-            self.gate.reopen_cut_off();
+            self.gate.reopen_cut_off(has_quorum);
         }
     }
 

@@ -1,4 +1,4 @@
-//! K9: the closed nodes that a daemon leaves to its successor.
+//! K9: the closed nodes and the remote hosts that a daemon leaves to its successor.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,21 +14,32 @@ pub struct Closed {
     records: BTreeMap<Host, Record>,
     /// The cluster nodes that were members, or lost.
     open: BTreeSet<u32>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    remotes: BTreeMap<Host, Record>,
 }
 
 impl Closed {
-    pub(crate) fn of(table: &Table) -> Closed {
+    pub(crate) fn of(table: &Table, is_saved: impl Fn(&Host) -> bool) -> Closed {
         let mut closed = Closed::default();
         for (host, record) in &table.hosts {
-            let Host::Node(id) = host else { continue };
-            if record.standing == Standing::Open {
-                closed.open.insert(*id);
-            } else if record.standing == Standing::Closed && table.sources().all(|(source, _)| source != host)
-            {
-                closed.records.insert(host.clone(), record.clone());
+            let is_quiet = || table.sources().all(|(source, _)| source != host);
+            match (host, record.standing) {
+                (Host::Node(id), Standing::Open) => _ = closed.open.insert(*id),
+                (Host::Node(_), Standing::Closed) if is_quiet() => {
+                    _ = closed.records.insert(host.clone(), record.clone())
+                }
+                (Host::Remote(_), _) if is_saved(host) && is_quiet() => {
+                    closed.remotes.insert(host.clone(), record.without_pending());
+                }
+                _ => {}
             }
         }
         closed
+    }
+
+    #[must_use]
+    pub fn has_remotes(&self) -> bool {
+        !self.remotes.is_empty()
     }
 
     /// `None` if nothing is known of the node.
@@ -75,6 +86,19 @@ impl Closed {
                 .filter(|it| !is_doubted(it))
                 .for_each(|it| table.end_migrations(it, host));
             table.hosts.insert(host.clone(), record);
+        }
+        // any daemon can have used a remote host, so all have to be back
+        let is_back = |id: &u32| saved.iter().any(|(member, _)| member == id);
+        if inventory.number.is_none() || !saved.iter().flat_map(|(_, it)| &it.open).all(is_back) {
+            return;
+        }
+        for (host, record) in first.remotes.iter().filter(|(host, _)| inventory.hosts.contains(host)) {
+            let all = saved.iter().map(|(_, it)| it.remotes.get(host));
+            if let Some(all) = Option::<Vec<_>>::from_iter(all) {
+                let mut record = record.clone();
+                all.iter().for_each(|it| record.merge(it, Presence::weakest));
+                table.restore(host, record);
+            }
         }
     }
 }

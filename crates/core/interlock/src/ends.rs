@@ -72,8 +72,13 @@ impl Ends {
         self.0.values_mut().flat_map(|it| &mut it.fencings)
     }
 
-    pub fn forget_cut_off(&mut self) {
-        self.0.retain(|_, it| !it.record.as_ref().is_some_and(|it| it.is_cut_off));
+    pub fn may_have_cut_off(&self, node: &Host) -> bool {
+        let end = self.0.get(node);
+        end.is_some_and(|it| !it.fencings.is_empty() || it.record.as_ref().is_some_and(|it| it.is_cut_off))
+    }
+
+    pub fn forget(&mut self, is_meant: impl Fn(&Record) -> bool) {
+        self.0.retain(|_, it| !it.record.as_ref().is_some_and(&is_meant));
     }
 
     /// The result of a fencing whose table is gone.

@@ -62,10 +62,10 @@ impl Gate {
         self.table.record(host).standing = Standing::Open;
     }
 
-    /// K9: what the member `own` may save now.
+    /// K9: what the member `own` may save now. `is_saved` chooses among the remote hosts.
     #[must_use]
-    pub fn closed(&self, own: u32) -> Option<Closed> {
-        (self.is_trusted(own) && self.members.contains(&own)).then(|| Closed::of(&self.table))
+    pub fn closed(&self, own: u32, is_saved: impl Fn(&Host) -> bool) -> Option<Closed> {
+        (self.is_trusted(own) && self.members.contains(&own)).then(|| Closed::of(&self.table, is_saved))
     }
 
     #[must_use]
@@ -268,13 +268,15 @@ impl Gate {
         all.for_each(|(_, it)| it.is_overtaken |= is_meant(&it.target));
     }
 
-    /// K11: the absent nodes that were only cut off from their storage have to be fenced anew.
-    pub(crate) fn reopen_cut_off(&mut self) {
+    /// K11: the absent nodes that were only cut off from their storage have to be fenced anew. `with_left`: so have those that
+    /// have left.
+    pub(crate) fn reopen_cut_off(&mut self, with_left: bool) {
+        let is_meant = |it: &Record| it.is_cut_off || with_left && it.has_left;
         self.overtake_fencings(|it| !it.is_remote());
-        self.ends.forget_cut_off();
-        for (_, record) in self.table.hosts.iter_mut().filter(|(host, it)| it.is_cut_off && !host.is_remote())
+        self.ends.forget(is_meant);
+        for (_, record) in self.table.hosts.iter_mut().filter(|(host, it)| is_meant(it) && !host.is_remote())
         {
-            (record.standing, record.is_cut_off) = (Standing::Open, false);
+            (record.standing, record.is_cut_off, record.has_left) = (Standing::Open, false, false);
             record.lose_proofs();
         }
     }
@@ -325,7 +327,7 @@ impl Gate {
         let mut kept = record.listed();
         kept.extend(configured.into_iter().map(str::to_owned));
         record.clear_except(kept.iter().map(String::as_str));
-        record.standing = Standing::Closed;
+        (record.standing, record.has_left) = (Standing::Closed, self.number > 0 && !host.is_remote());
         self.remove_member(host);
     }
 

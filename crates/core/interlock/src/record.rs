@@ -129,6 +129,9 @@ pub(crate) struct Record {
     /// It was fenced from its storage, so its daemon may still act.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_cut_off: bool,
+    /// It has left cleanly, so it may return behind a split and fence the others from the storage.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_left: bool,
     /// The last known number of the rounds with quorum that the node has stored, or 0.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub number: u64,
@@ -152,6 +155,7 @@ impl Record {
             boot: None,
             is_off: false,
             is_cut_off: false,
+            has_left: false,
             number: 0,
             revoked: BTreeMap::new(),
         }
@@ -246,6 +250,7 @@ impl Record {
         self.boot.take_if(|boot| Some(&*boot) != other.boot.as_ref());
         self.is_off &= other.is_off;
         self.is_cut_off |= other.is_cut_off;
+        self.has_left |= other.has_left;
         self.number = self.number.max(other.number);
         self.revoked.retain(|resource, it| other.revoked.get(resource) == Some(it));
         self.survivors.extend(other.survivors.iter().cloned());

@@ -194,8 +194,8 @@ impl Table {
         }
     }
 
-    /// K10: a node that is closed by this record has sent nothing that could still arrive.
-    pub fn close(&mut self, host: &Host, record: Record) {
+    /// K9, K10: takes the record of a host that has sent nothing that could still arrive.
+    pub fn restore(&mut self, host: &Host, record: Record) {
         Vec::from_iter(self.migrations.keys().cloned()).iter().for_each(|it| self.end_migrations(it, host));
         self.hosts.insert(host.clone(), record);
     }
@@ -218,7 +218,7 @@ impl Table {
         let Fencing { target, may_arrive, may_leave, stays_off, keeps_running, .. } = fencing;
         let record = self.record(target);
         record.standing = Standing::Closed;
-        record.is_cut_off = *keeps_running;
+        (record.is_cut_off, record.has_left) = (*keeps_running, false);
         record.is_off = *stays_off && !may_arrive.is_empty();
         record.clear_except(may_arrive.iter().map(String::as_str));
         record.pending.retain(|resource, _| may_arrive.contains(resource));

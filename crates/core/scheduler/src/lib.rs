@@ -96,13 +96,15 @@ impl Plan<'_> {
         Some((&it.task, model.resources[it.resource?].printable_id(), &model.nodes[it.node?].name))
     }
 
-    /// Ids of the remote nodes on which the plan does all that is needed: they are reached, and no action there is blocked.
+    /// Ids of the remote nodes on which the plan does all that is needed: they are reached, and no action there is blocked,
+    /// other than a start.
     pub fn remotes_in_reach(&self) -> BTreeSet<String> {
         let model = &self.model;
         let blocked = model
             .actions
             .values()
-            .filter(|action| !action.optional && !action.in_graph && action.interval == 0);
+            .filter(|action| !action.optional && !action.in_graph && action.interval == 0)
+            .filter(|action| action.task != model::Task::Start);
         let blocked: BTreeSet<_> = blocked.filter_map(|action| action.node).collect();
         let free =
             model.node_order.iter().filter(|node| !blocked.contains(node)).map(|node| &model.nodes[*node]);

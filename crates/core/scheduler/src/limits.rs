@@ -21,6 +21,8 @@ pub struct Limits {
     pub watched: Arc<BTreeSet<String>>,
     /// The resources that a `migration-threshold` moves away from a node where they keep failing.
     pub with_threshold: BTreeSet<String>,
+    /// The resources that have an operation with `on-fail=block`.
+    pub blocking: BTreeSet<String>,
     /// The managed primitives of clones with `notify=true`.
     pub notifying: BTreeSet<String>,
     /// Epoch seconds at which a rule may change these values.
@@ -77,8 +79,10 @@ impl Limits {
         let notifying =
             model.resources.iter().filter(|(id, it)| it.managed && model.resources[model.top_of(*id)].notify);
         let notifying = notifying.map(|(_, it)| it.printable_id().to_string()).collect();
+        let blocking = blocking_resources(&mut model);
+        let valid_until = model.recheck_by;
         let mut limits =
-            Limits { watched, with_threshold, notifying, valid_until: model.recheck_by, ..Limits::default() };
+            Limits { watched, with_threshold, blocking, notifying, valid_until, ..Limits::default() };
         for (index, node) in model.node_order.iter().enumerate() {
             limits.nodes.insert(model.nodes[*node].id.to_string(), node_facts(&model, *node, index));
         }
@@ -96,6 +100,26 @@ impl Limits {
         }
         limits
     }
+}
+
+/// Only remote nodes forget a failure by themselves, so a cluster without them needs no list.
+fn blocking_resources(model: &mut Model<'_>) -> BTreeSet<String> {
+    let mut found = BTreeSet::new();
+    if !model.nodes.values().any(|it| it.is_pacemaker_remote()) {
+        return found;
+    }
+    for id in Vec::from_iter(model.resources.ids().filter(|id| model.resources[*id].is_primitive())) {
+        let configured = state::operations(model, id).iter().enumerate();
+        let configured = configured.map(|(at, it)| (Some(at), it.name.to_string(), it.interval as u32));
+        // `op_defaults` apply to these even if they are not configured
+        let implied = ["start", "stop"].map(|name| (None, name.to_owned(), 0));
+        let blocks = Vec::from_iter(configured.chain(implied)).iter().any(|(at, name, interval)| {
+            let meta = state::operation_meta(model, id, *at, name, *interval);
+            meta.get("on-fail").is_some_and(|it| it.eq_ignore_ascii_case("block"))
+        });
+        found.extend(blocks.then(|| model.resources[id].printable_id().to_string()));
+    }
+    found
 }
 
 fn node_facts(model: &Model<'_>, node: NodeId, index: usize) -> NodeFacts {

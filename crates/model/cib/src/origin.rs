@@ -48,9 +48,11 @@ impl<'a> Item<'a> {
         Item { kind: "rsc_location", id, setting: None }
     }
 
-    /// Whether it lists fence devices that do not work. An older copy must not drop that, but a test clears it.
+    /// Whether it says that a fence device or a watchdog does not work. An older copy must not drop that, but a test or the
+    /// node's return clears it.
     pub fn is_distrust(self) -> bool {
-        (self.kind, self.setting) == ("node", Some(crate::fencing::DISTRUSTED))
+        use crate::fencing::{DISTRUSTED, WATCHDOG_DISARMED};
+        self.kind == "node" && matches!(self.setting, Some(DISTRUSTED | WATCHDOG_DISARMED))
     }
 
     /// The row of the table of well-known names that covers this item.

@@ -114,12 +114,14 @@ impl Devices {
         self.devices.iter().find(|device| device.id == id)
     }
 
-    /// The devices with `provides=unfencing` that are responsible for a node, as far as the configuration says.
+    /// The devices with `provides=unfencing` that are responsible for a node, as far as the configuration says. As in
+    /// Pacemaker, one that is banned everywhere is left out.
     pub fn unfencing(&self, target: &str) -> Vec<String> {
         let is_responsible = |one: &&Device| {
             one.unfences
                 && matches!(one.check, Some(HostCheck::Static | HostCheck::None))
                 && one.may_fence(target)
+                && (one.banned.is_empty() || self.node_attributes.keys().any(|it| !one.banned.contains(it)))
         };
         self.devices.iter().filter(is_responsible).map(|one| one.id.clone()).collect()
     }

@@ -11,8 +11,8 @@
 pub const SHORTEST_BOUND: u64 = 2_000;
 
 /// The warning for a node that leaves cleanly while its resources keep running.
-pub const LEFT_RUNNING: &str = "This disarms the watchdog. If all other nodes restart meanwhile, they assume that it has fired and \
-    start those resources again: start the cluster on this node first";
+pub const LEFT_RUNNING: &str =
+    "This disarms the watchdog, so it cannot fence this node until the cluster runs there again";
 
 /// The same for a node that has lost quorum.
 pub const LEFT_ARMED: &str = "This node has lost quorum, so the watchdog stays armed and will reset the host";

@@ -165,7 +165,7 @@ impl Admission {
         gate.fencing_finished(&record.id, is_down);
         let is_unfenced = !record.takes_down() && record.state == FenceState::Done;
         if let Some(member) = cx.members().id(&record.target).filter(|_| is_unfenced) {
-            self.orders.note_unfencing(member.0, cx.config().peers.len());
+            self.orders.note_unfencing(member.0, cx.config().peers.len(), cx.view().quorate);
         }
         if is_down {
             self.check_guests(None, execution, fencing, cx);

@@ -20,6 +20,7 @@ use cib::options::NoQuorumPolicy;
 use interlock::{Gate, Host, Inventory, Remains};
 use serde::{Deserialize, Serialize};
 
+use crate::checkpoint::Shared;
 use crate::context::Context;
 use crate::dc::Dc;
 use crate::execution::Execution;
@@ -58,6 +59,10 @@ pub(crate) struct Admission {
 impl Admission {
     pub fn gate(&self) -> &Gate {
         self.orders.gate()
+    }
+
+    pub fn unmanaged(&self) -> &Unmanaged {
+        &self.unmanaged
     }
 
     pub fn awaits_confirmations(&self) -> bool {
@@ -130,11 +135,11 @@ impl Admission {
         call(&mut self.escalation, &situation)
     }
 
-    /// Ends the gate's round, and adds its part to this node's hello. `closed`: what the predecessor knew.
+    /// Ends the gate's round, and adds its part to this node's hello. `inherited`: what the predecessor knew.
     pub fn add_to_hello(
         &mut self,
         hello: &mut Hello,
-        closed: Option<interlock::Closed>,
+        inherited: &Shared,
         fencing: &Fencing,
         cx: &mut Context,
     ) {
@@ -145,13 +150,15 @@ impl Admission {
             self.orders.end_round(own, is_leaving, number, &Configured::new(fencing, cx));
         cx.store.drop_unbegun(waiting.iter().map(|(node, job)| InFlightKey::of(node, job)));
         if Feature::SavedClusterState.is_in(cx.membership.levels().newest) {
-            (proofs.boot, proofs.closed) = (cx.config().boot.clone(), closed);
+            (proofs.boot, proofs.closed) = (cx.config().boot.clone(), inherited.closed.clone());
         }
         (self.asked, self.escalation) = Default::default();
         self.leaving.clear();
-        self.deferred_fencings.clear();
+        // nothing starts without a trusted daemon, so for that one a fencing also outlasts a round that does not end
+        self.deferred_fencings.retain(|_| proofs.is_trusted());
+        let unmanaged = inherited.unmanaged.iter().fold(self.unmanaged.clone(), |all, it| all.with(it));
         (hello.proofs, hello.is_upgrading, hello.unmanaged) =
-            (Some(proofs), self.is_upgrading, Some(self.unmanaged.clone()));
+            (Some(proofs), self.is_upgrading, Some(unmanaged));
     }
 
     /// The end of a join round, once the CIB has its nodes and histories.

@@ -11,7 +11,7 @@ use crate::dc::fencing_target;
 use crate::fencing::Fencing;
 use crate::members::Condition;
 use crate::planner::Planned;
-use crate::{AnyNode, NodeName, Op, Remedy, Wait, WaitKind};
+use crate::{AnyNode, FenceState, NodeName, Op, Remedy, Wait, WaitKind};
 
 impl Admission {
     /// Holds back what the plan must not do now, and returns what it waits for.
@@ -118,8 +118,14 @@ fn unfence_first(planned: &mut Planned, fencing: &Fencing, cx: &Context) {
     let unfences_member = |it: &Action| {
         let node = it.node.as_ref().filter(|_| it.work() == Work::Fence && !after_fencing.contains(&it.id));
         node.is_some_and(|node| {
-            cx.members().id(&node.name).is_some()
-                && fencing.failed_fencing(&NodeName::from(&*node.name), false).is_none()
+            // one that has ended with its owner says nothing of the device
+            let last = fencing
+                .records()
+                .iter()
+                .rfind(|it| it.target == *node.name && !it.takes_down() && !it.state.is_pending());
+            let has_failed =
+                last.is_some_and(|it| it.state == FenceState::Failed && cx.members().has_run(&it.owner));
+            cx.members().id(&node.name).is_some() && !has_failed
         })
     };
     if planned.graph.actions().any(unfences_member) {

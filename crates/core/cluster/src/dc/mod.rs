@@ -4,6 +4,7 @@
 //! instances lost by a fencing, and the watch on another DC. It takes triggers and results, and gives [`Effect`]s.
 
 mod coordinator;
+mod loops;
 mod lost_instances;
 pub mod planner;
 mod planning;
@@ -24,6 +25,7 @@ use crate::store::modify;
 use crate::text::Fragment;
 use crate::{Body, Edit, EventId, NodeId, Phase, Planner, Scope};
 pub(crate) use coordinator::{Coordinator, Effect, Place, fencing_target, moves};
+use loops::Loops;
 use lost_instances::LostInstances;
 pub(crate) use planning::Holds;
 use repeats::Repeats;
@@ -45,6 +47,8 @@ pub(crate) struct Dc {
     writers: Writers,
     lost_instances: LostInstances,
     repeats: Repeats,
+    #[serde(default)]
+    loops: Loops,
     doubts: Doubts,
     watch: DcWatch,
 }
@@ -58,6 +62,7 @@ impl Dc {
             writers: Writers::default(),
             lost_instances: LostInstances::default(),
             repeats: Repeats::default(),
+            loops: Loops::default(),
             doubts: Doubts::default(),
             watch: DcWatch::default(),
         }
@@ -74,6 +79,20 @@ impl Dc {
 
     pub fn repeats(&self) -> &Repeats {
         &self.repeats
+    }
+
+    pub fn loops(&self) -> &Loops {
+        &self.loops
+    }
+
+    /// The first message of a transition was delivered.
+    pub fn note_transition(&mut self) {
+        self.loops.note_transition();
+    }
+
+    /// The cluster is idle.
+    pub fn forget_loops(&mut self) {
+        self.loops = Loops::default();
     }
 
     pub fn writers(&self) -> &Writers {

@@ -67,11 +67,12 @@ impl Dc {
         effects.unwrap_or_default()
     }
 
-    /// Stores that fence devices are distrusted. No plan is made before that is delivered.
-    pub fn store_distrust(&mut self, change: Option<Edit>, cx: &mut Context) {
+    /// Stores which fence devices and watchdogs cannot be relied on. No plan is made before that is delivered. Returns whether
+    /// the change was sent: one that fails is not repeated.
+    pub fn store_distrust(&mut self, change: Option<Edit>, cx: &mut Context) -> bool {
         let change =
             self.coordinator_mut().and_then(|dc| dc.idle_work().store_distrust(cx.replica(), change));
-        send_change(change, cx);
+        send_change(change, cx)
     }
 
     pub fn is_plan_due(&self, cx: &Context) -> bool {

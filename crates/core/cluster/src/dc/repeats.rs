@@ -42,7 +42,7 @@ pub struct Repeats {
 struct Repeat {
     times: u32,
     failed: bool,
-    /// A start succeeded, and the resource has failed on that node since.
+    /// A start or promotion succeeded, and the resource has failed on that node since.
     crashed: bool,
     /// The same held for the start before.
     had_crashed: bool,
@@ -103,16 +103,17 @@ impl Repeats {
         news
     }
 
-    /// An operation has failed, so the resource's next start on that node may be part of a crash loop.
-    fn note_failure(&mut self, key: &InFlightKey, is_limited: bool) {
-        if let Some(repeat) = self.known.get_mut(&start_of(key)).filter(|repeat| !repeat.failed) {
+    /// An operation has failed, so the next `recovery` of the resource on that node may be part of a crash loop.
+    fn note_failure(&mut self, key: &InFlightKey, recovery: &Op, is_limited: bool) {
+        if let Some(repeat) = self.known.get_mut(&beside(key, recovery)).filter(|repeat| !repeat.failed) {
             (repeat.crashed, repeat.is_limited) = (true, is_limited);
         }
     }
 
-    /// Whether this is a successful step of the recovery from a crash. The start reports for the whole loop.
+    /// Whether this is a successful step of the recovery from a crash. The start or promotion reports for the whole loop.
     fn is_recovery_step(&self, key: &InFlightKey, entry: &Entry) -> bool {
-        !entry.is_failure() && self.known.get(&start_of(key)).is_some_and(|start| start.crashed)
+        let has_crashed = |it: &Op| self.known.get(&beside(key, it)).is_some_and(|it| it.crashed);
+        !entry.is_failure() && [Op::Start, Op::Promote].iter().any(has_crashed)
     }
 
     /// Keeps the backoff, but leaves the report to somebody else.
@@ -147,9 +148,9 @@ impl Repeats {
     }
 }
 
-/// The start of the same resource on the same node.
-fn start_of(key: &InFlightKey) -> InFlightKey {
-    InFlightKey { key: OperationKey::new(&key.resource, &Op::Start, 0), ..key.clone() }
+/// Another operation of the same resource on the same node.
+fn beside(key: &InFlightKey, operation: &Op) -> InFlightKey {
+    InFlightKey { key: OperationKey::new(&key.resource, operation, 0), ..key.clone() }
 }
 
 fn in_words(InFlightKey { resource, key, .. }: &InFlightKey, repeat: &Repeat, node: &str) -> String {
@@ -160,8 +161,9 @@ fn in_words(InFlightKey { resource, key, .. }: &InFlightKey, repeat: &Repeat, no
             "{key} on {node} failed {times} times in a row: retrying with backoff, now {seconds} s; {why}"
         )
     } else if repeat.had_crashed {
+        let step = if *key == OperationKey::new(resource, &Op::Start, 0) { "start" } else { "promotion" };
         format!(
-            "{resource} on {node} failed after its start {times} times in a row: retrying with backoff, now {seconds} s. It \
+            "{resource} on {node} failed after its {step} {times} times in a row: retrying with backoff, now {seconds} s. It \
              will never move by itself, because no migration-threshold applies; 'pcs resource ban {resource} {node}' moves it"
         )
     } else {
@@ -185,7 +187,8 @@ impl Dc {
             && !result.is_ignored()
             && cx.limits().with_threshold.contains(&key.resource);
         if entry.is_failure() && !entry.has_found() && entry.operation != Op::Start {
-            self.repeats.note_failure(key, is_limited);
+            let recovery = if result.on_fail.as_deref() == Some("demote") { Op::Promote } else { Op::Start };
+            self.repeats.note_failure(key, &recovery, is_limited);
         }
         if !is_first || !self.repeats.count(key, entry, is_limited, cx.now.monotonic) {
             return;

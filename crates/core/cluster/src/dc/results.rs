@@ -17,6 +17,7 @@ impl Dc {
         event: EventId,
         cx: &mut Context,
     ) {
+        self.loops.note_result(key, &result.entry);
         let failed = result.entry.is_failure();
         let node = cx.name_of_any(&result.node);
         let (operation, resource, node) =

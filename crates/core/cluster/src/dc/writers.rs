@@ -33,7 +33,13 @@ impl Writers {
 
 impl Dc {
     /// A client on `sender` has changed an attribute. As in Pacemaker, writing it to the CIB aborts the writer's transition.
-    pub fn note_writers(&mut self, attribute: &str, sender: NodeId, is_written: bool, cx: &Context) {
+    pub fn note_writers(
+        &mut self,
+        (attribute, node): (&str, &str),
+        sender: NodeId,
+        is_written: bool,
+        cx: &Context,
+    ) {
         if cx.replica().owner_of(attribute).is_some()
             || cx.store.attributes().is_private(attribute) == Some(true)
         {
@@ -46,6 +52,7 @@ impl Dc {
             writers.iter().for_each(|writer| self.writers.add(writer, &readers));
         }
         if is_written {
+            self.loops.note_change(attribute, node, &writers);
             self.abort(&Scope::Resources(writers));
         }
     }
@@ -65,7 +72,7 @@ impl Dc {
         }
         let after = cx.replica().configuration();
         let changed = &permanent_values(before) ^ &permanent_values(&after);
-        changed.iter().for_each(|(_, name, _)| self.note_writers(name, sender, false, cx));
+        changed.iter().for_each(|(node, name, _)| self.note_writers((name, node), sender, false, cx));
         if changed.is_empty() && client.agent.is_some() {
             writers.iter().for_each(|writer| self.writers.add(writer, &Scope::All));
         }

@@ -189,8 +189,15 @@ impl Fencing {
         let is_unwanted = |record: &&FenceRecord| {
             !(scene.is_about_latest_run(record) && (is_wanted(&record.target) || scene.dlm_awaits(record)))
         };
-        let operations =
-            Vec::from_iter(self.history.taking_down(DC_CLIENT).filter(is_unwanted).map(|it| it.id.clone()));
+        // a confirmation can overtake an announcement
+        let announced = cx.output.outgoing().undelivered().filter_map(|body| match body {
+            Body::FenceStarted { record, .. } if record.client == DC_CLIENT && record.takes_down() => {
+                Some(record)
+            }
+            _ => None,
+        });
+        let all = self.history.taking_down(DC_CLIENT).chain(announced);
+        let operations = Vec::from_iter(all.filter(is_unwanted).map(|it| it.id.clone()));
         if !operations.is_empty() {
             cx.send(Body::FenceWithdrawn { operations });
         }

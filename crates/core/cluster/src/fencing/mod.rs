@@ -10,6 +10,7 @@
 //! themselves down.
 
 mod asking;
+pub(crate) mod disarming;
 mod early;
 pub mod executor;
 mod fenced;

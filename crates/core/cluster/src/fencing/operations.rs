@@ -56,8 +56,9 @@ impl Fencing {
         cx: &mut Context,
     ) {
         let (timeout, scene) = (request.timeout, Scene::new(&self.hearing, cx));
+        let is_marked = self.is_disarmed(&record.target);
         if record.owner == scene.config.incarnation {
-            let has_left = scene.has_left_cleanly(&record.target, &self.history);
+            let has_left = is_marked || scene.has_left_cleanly(&record.target, &self.history);
             self.owned.begin(record.clone(), request, has_left, &scene, self.devices.all());
             self.owned.skip(&record.id, self.suspects.skipped(record));
             self.owned.queue(record, &self.history);

@@ -141,9 +141,9 @@ pub struct Hello {
     /// The ids of the fencings that can no longer be withdrawn: a device has begun, or a client waits.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub irrevocable: BTreeSet<String>,
-    /// From its predecessor's checkpoint, until they are restored or outdated.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tickets: Option<crate::checkpoint::Tickets>,
+    /// From its predecessor's checkpoint, until it is restored or outdated.
+    #[serde(rename = "tickets", default, skip_serializing_if = "Option::is_none")]
+    pub saved_status: Option<crate::checkpoint::SavedStatus>,
 }
 
 /// Major and minor number of a schema; zeros for what has none.
@@ -211,7 +211,7 @@ impl Hello {
             is_blank: false,
             pending: BTreeSet::new(),
             irrevocable: BTreeSet::new(),
-            tickets: None,
+            saved_status: None,
             release: env!("CARGO_PKG_VERSION").to_owned(),
         }
     }

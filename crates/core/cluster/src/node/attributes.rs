@@ -39,7 +39,11 @@ impl Node {
     fn after_update(&mut self, updated: Updated, asker: Option<&Asker>) {
         for change in updated.changes {
             if let Some(sender) = asker.and_then(|asker| self.cx.members().id(&asker.origin)) {
-                self.dc.note_writers(&change.name, sender, updated.write.contains(&change.name), &self.cx);
+                let is_written = updated.write.contains(&change.name);
+                self.dc.note_writers((&change.name, &change.node), sender, is_written, &self.cx);
+            }
+            if self.cx.members().id(&change.node).is_none() {
+                self.restart.note_shared_change();
             }
             let what =
                 Trigger::AttributeChanged { name: change.name.clone(), node: change.node.as_str().into() };

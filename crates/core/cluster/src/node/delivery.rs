@@ -18,7 +18,7 @@ impl Node {
         if message.from == self.cx.config().id {
             self.cx.output.note_delivered(&message.body);
         }
-        self.restart.note_delivery();
+        self.restart.note_delivery(&message.body);
         self.dc.hear(message.from, &self.cx);
         if self.cx.is_joined() && message.body.follows_round() {
             self.admission.note_heard(message.from);
@@ -105,9 +105,6 @@ impl Node {
     }
 
     fn on_interlock(&mut self, from: NodeId, message: InterlockMessage) {
-        if matches!(message, InterlockMessage::Whole { .. }) {
-            self.restart.note_shared_change();
-        }
         if self.admission.on_message(
             from,
             message,
@@ -125,7 +122,7 @@ impl Node {
         let (name, cx) = (&up.name, &mut self.cx);
         cx.membership.begin_run(AnyNode::Remote(name.clone()), up.run.clone());
         self.admission.on_remote_up(name, cx);
-        let written = cx.store.write_remote_up(from, up, &cx.membership);
+        let written = cx.store.write_remote_up(from, up, &cx.membership, cx.now);
         self.use_written(written);
         if !self.cx.replica().states().root.have_quorum {
             self.on_attributes(&[without_quorum(name, true)], None);

@@ -123,7 +123,7 @@ impl Node {
         cx.store.clear_idle();
         let mut hello = cx.membership.hello(cx.now);
         // before the store, because it drops the operations that have not begun
-        self.admission.add_to_hello(&mut hello, self.restart.inherited_closed(), &self.fencing, cx);
+        self.admission.add_to_hello(&mut hello, self.restart.inherited(), &self.fencing, cx);
         cx.store.add_to_hello(&mut hello, &cx.membership);
         self.fencing.add_to_hello(&mut hello, cx);
         self.restart.add_to_hello(&mut hello, cx);
@@ -286,7 +286,7 @@ impl Node {
                 cx.notice(Severity::Warning, text);
             }
         }
-        cx.store.take_round(&round);
+        cx.store.take_round(&round, &cx.membership);
         cx.output.journal_mut().keep_operations(|key| cx.store.history().is_pending(key));
         self.dc.take_round(is_expected, cx);
         let ends = cx.membership.take_hosts(&round, cx.now);

@@ -123,6 +123,7 @@ impl Node {
         }
         self.fencing.check_configuration(&mut self.cx);
         self.check_deadlines();
+        self.watchdog.update(&self.cx);
         let cx = &mut self.cx;
         self.checks.wake_checkers(cx);
         self.execution.serve_connections(cx);

@@ -26,8 +26,10 @@ impl Node {
         self.dc.clear_idle(&mut self.cx);
         self.cx.output.journal_plan(plan, self.cx.now);
         if plan.first {
+            self.dc.note_transition();
             self.review_proofs();
         }
+        self.restart.note_work(&work);
         let actions = Vec::from_iter(work.iter().map(|item| item.action));
         if self.cx.has(Feature::NoWorkForFenced) {
             // its executor was fenced while this message was on its way; that has triggered a new plan

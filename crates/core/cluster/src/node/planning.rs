@@ -7,6 +7,7 @@ use crate::admission::{Admission, Steps};
 use crate::dc::Effect;
 use crate::dc::{Coordinator, Holds, Trigger};
 use crate::fencing::Fencing;
+use crate::fencing::disarming::Disarming;
 use crate::fencing::owner::Waiting;
 use crate::planner::{InputEdits, Planned};
 use crate::restart::add_restart_probes;
@@ -23,7 +24,9 @@ impl Node {
         }
         if self.dc.coordinator().is_some() {
             self.fencing.report_late_fencings(&mut self.cx);
-            self.dc.store_distrust(self.fencing.distrust_change(&self.cx), &mut self.cx);
+            let change =
+                self.fencing.distrust_change(&self.cx).or_else(|| self.fencing.rearming_change(&self.cx));
+            self.dc.store_distrust(change, &mut self.cx);
         }
         self.advance();
         self.dc.forget_idle_writers(&self.cx);
@@ -46,7 +49,7 @@ impl Node {
     fn plan(&mut self) {
         let cx = &mut self.cx;
         let mut edits = self.dc.input_edits(cx);
-        if self.dc.coordinator().is_some_and(Coordinator::is_recheck_due) {
+        if self.dc.coordinator().is_some_and(Coordinator::is_retry_due) {
             self.admission.retry_checks();
         }
         self.admission.note_missing_proofs(&mut edits, &mut self.dc, &self.fencing, cx);
@@ -62,6 +65,10 @@ impl Node {
         self.checks.report_extra_copies(&planned, cx);
         if self.admission.announce_unmanaged(&planned, &self.fencing, cx) {
             return;
+        }
+        let Disarming { shutdowns, change } = self.fencing.disarming(&planned, cx);
+        if change.is_none() || self.dc.store_distrust(change, cx) {
+            planned.remove(|action| shutdowns.contains(&action.id));
         }
         let Steps { mut waits, fencings } = self.admission.review_plan(&mut planned, &self.fencing, cx);
         held.into_iter().for_each(|wait| wait.add_to(&mut waits));
@@ -130,6 +137,7 @@ impl Node {
             self.admission.take_refusals(Vec::new());
         }
         self.dc.forget_lost_instances();
+        self.dc.forget_loops();
         self.admission.forget_departures(&self.cx);
         for id in self.cx.store.idle_mut().set() {
             self.cx.reply(id, Reply::Done);

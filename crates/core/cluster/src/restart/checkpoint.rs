@@ -1,5 +1,5 @@
 //! What a daemon leaves for its successor within one boot: the history and the transient attributes of its own node, the
-//! tickets, and the nodes that were fenced or have left (rules 4.38.6, 4.38.12).
+//! tickets, the status of remote nodes, and the hosts that were fenced or have left (rules 4.38.6, 4.38.12).
 //!
 //! The next release reads this too, so only add fields, with defaults.
 
@@ -7,10 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::attributes::Attributes;
+use crate::attributes::{Attribute, Attributes};
 use crate::history::ResourceHistory;
+use crate::planner::Unmanaged;
 use crate::remote::host::is_connection;
 use crate::replica::Replica;
+use crate::store::SavedNode;
 use crate::{AttributeUpdate, NodeId};
 
 /// Milliseconds without a daemon after which only failures and a standby are restored (rule 4.38.7).
@@ -32,13 +34,21 @@ pub(crate) struct Shared {
     /// See [`crate::View::ring`].
     pub ring: u64,
     pub closed: Option<interlock::Closed>,
-    pub tickets: Option<Tickets>,
+    #[serde(rename = "tickets")]
+    pub status: Option<SavedStatus>,
+    /// What was in maintenance, if `closed` has proofs that its end revokes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unmanaged: Option<Unmanaged>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Tickets {
+pub struct SavedStatus {
     /// The attributes of each `ticket_state`, by id.
-    pub(crate) states: BTreeMap<String, Vec<(String, String)>>,
+    #[serde(rename = "states")]
+    pub(crate) tickets: BTreeMap<String, Vec<(String, String)>>,
+    /// By id.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) nodes: BTreeMap<String, SavedNode>,
     /// Any of these daemons may have heard of a later change.
     pub(crate) members: BTreeSet<NodeId>,
 }
@@ -57,13 +67,36 @@ impl Resource {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Value {
+pub(crate) struct Value {
     value: String,
     private: bool,
     /// Milliseconds.
     dampening: u64,
     set_id: Option<String>,
     utilization: bool,
+}
+
+impl Value {
+    pub fn of(attribute: &Attribute, value: &str) -> Value {
+        let Attribute { private, dampening, utilization, .. } = *attribute;
+        Value { value: value.to_owned(), private, dampening, set_id: attribute.set_id.clone(), utilization }
+    }
+}
+
+/// The attributes as the table of a node that knows no other.
+pub(crate) fn attribute_table(values: &BTreeMap<String, Value>, node: &str) -> Attributes {
+    let mut table = Attributes::default();
+    for (name, it) in values {
+        let update = AttributeUpdate {
+            private: it.private,
+            dampening: Some(it.dampening),
+            set_id: it.set_id.clone(),
+            utilization: it.utilization,
+            ..AttributeUpdate::set(node, name, &it.value)
+        };
+        table.update(&update, node);
+    }
+    table
 }
 
 /// The difference between two checkpoints. `None` removes an item.
@@ -167,15 +200,7 @@ impl Checkpoint {
                 .get(name)
                 .is_none_or(|saved| saved.value != value || saved.dampening != it.dampening)
             {
-                let (private, dampening, utilization) = (it.private, it.dampening, it.utilization);
-                let value = Value {
-                    value: value.to_owned(),
-                    private,
-                    dampening,
-                    set_id: it.set_id.clone(),
-                    utilization,
-                };
-                update.attributes.insert(name.to_owned(), Some(value));
+                update.attributes.insert(name.to_owned(), Some(Value::of(it, value)));
             }
         }
         let removed = self.attributes.keys().filter(|name| attributes.get(name, node).is_none());
@@ -196,18 +221,7 @@ impl Checkpoint {
     /// The attributes as the table of a node that knows no other.
     #[must_use]
     pub fn attributes(&self, node: &str) -> Attributes {
-        let mut table = Attributes::default();
-        for (name, it) in &self.attributes {
-            let update = AttributeUpdate {
-                private: it.private,
-                dampening: Some(it.dampening),
-                set_id: it.set_id.clone(),
-                utilization: it.utilization,
-                ..AttributeUpdate::set(node, name, &it.value)
-            };
-            table.update(&update, node);
-        }
-        table
+        attribute_table(&self.attributes, node)
     }
 
     /// The checkpoint of an idle daemon of a release that keeps none. `cib`: with its status. `values`: the names and values of

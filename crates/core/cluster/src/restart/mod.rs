@@ -11,6 +11,7 @@ pub mod checkpoint;
 use std::collections::BTreeMap;
 
 use cib::status::{Note, TicketState};
+use interlock::Host;
 use serde::{Deserialize, Serialize};
 
 use crate::admission::Admission;
@@ -21,13 +22,13 @@ use crate::fencing::{Fencing, UNFENCING_ATTRIBUTES};
 use crate::history::ResourceHistory;
 use crate::join::Hello;
 use crate::members::Agreement;
-use crate::message::{Forget, ResultMessage};
+use crate::message::{Forget, InterlockMessage, ResultMessage, Task, Work};
 use crate::planner::InputEdits;
 use crate::remote::host::is_connection;
 use crate::{
-    AnyNode, AttributeUpdate, Body, Feature, FenceAction, FenceState, Job, NodeId, Output, Phase, View,
+    AnyNode, AttributeUpdate, Body, Feature, FenceAction, FenceState, Job, NodeId, Op, Output, Phase, View,
 };
-use checkpoint::{Checkpoint, LONGEST_GAP, Resource, Shared, Tickets};
+use checkpoint::{Checkpoint, LONGEST_GAP, Resource, SavedStatus, Shared};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Restart {
@@ -74,8 +75,29 @@ impl Restart {
         self.is_successor
     }
 
-    pub fn note_delivery(&mut self) {
+    pub fn note_delivery(&mut self, body: &Body) {
         self.may_differ = true;
+        self.has_shared_change |= match body {
+            Body::Interlock(message) => {
+                !matches!(message, InterlockMessage::Ask { .. } | InterlockMessage::Acknowledge { .. })
+            }
+            Body::RemoteUp(_)
+            | Body::RemoteDown { .. }
+            | Body::RemoteMaintenance { .. }
+            | Body::GuestFenced { .. }
+            | Body::Forget { .. }
+            | Body::ClearFailures { .. } => true,
+            _ => false,
+        };
+    }
+
+    /// The checkpoint loses a remote host's proof before this node acknowledges a start there.
+    pub fn note_work(&mut self, work: &[Work]) {
+        let closed = self.saved.as_ref().and_then(|it| it.shared.closed.as_ref());
+        if closed.is_some_and(interlock::Closed::has_remotes) {
+            let may_arrive = |it: &Work| matches!(&it.task, Task::Run(job) if job.operation == Op::MigrateTo || matches!(it.node, AnyNode::Remote(_)));
+            self.has_shared_change |= work.iter().any(may_arrive);
+        }
     }
 
     pub fn note_shared_change(&mut self) {
@@ -93,8 +115,8 @@ impl Restart {
         }
     }
 
-    pub fn inherited_closed(&self) -> Option<interlock::Closed> {
-        self.inherited.closed.clone()
+    pub fn inherited(&self) -> &Shared {
+        &self.inherited
     }
 
     pub fn check(&self) {
@@ -172,7 +194,8 @@ impl Restart {
         hello.resumes = self.restored.is_some() && self.outdated.is_none();
         hello.resumes_recent = hello.resumes && cx.membership.is_fresh() && self.is_recent;
         let is_recent = cx.now.epoch_ms.abs_diff(hello.started) <= LONGEST_GAP;
-        hello.tickets = self.inherited.tickets.clone().filter(|it| is_recent && !it.states.is_empty());
+        let has_any = |it: &SavedStatus| !it.tickets.is_empty() || !it.nodes.is_empty();
+        hello.saved_status = self.inherited.status.clone().filter(|it| is_recent && has_any(it));
         let Some(outdated) = self.outdated else { return };
         hello.history.retain_resources(&cx.config().id.into(), |name, it| {
             !it.is_restored || !outdated.is_fenced && (!outdated.missed_start || it.needs_recovery(name))
@@ -194,10 +217,10 @@ impl Restart {
     ) -> Option<String> {
         let Agreement { decision, hellos, .. } = *round;
         self.note_shared_change();
-        // the tickets are restored now, or a member that has never been away knows them
-        self.inherited.tickets.take_if(|saved| {
+        // it is restored now, or a member that has never been away knows it
+        self.inherited.status.take_if(|saved| {
             let members = || round.accepted().filter(|hello| saved.members.contains(&hello.id));
-            members().count() == saved.members.len() || members().any(|hello| hello.tickets.is_none())
+            members().count() == saved.members.len() || members().any(|hello| hello.saved_status.is_none())
         });
         let was_outdated = self.outdated.take().is_some();
         self.outdated = hellos.get(&cx.config().id).and_then(|own| outdated(own, hellos));
@@ -229,6 +252,13 @@ impl Restart {
     /// A result has been delivered.
     pub fn note_result(&mut self, result: &ResultMessage, cx: &Context) {
         let entry = &result.entry;
+        if let AnyNode::Remote(name) = &result.node {
+            let saved = self.saved.as_ref().and_then(|it| it.shared.status.as_ref()?.nodes.get(name));
+            self.has_shared_change |= entry.is_failure()
+                || result.shutdown_lock.is_some()
+                || saved.is_some_and(|it| it.histories.contains_key(&result.resource))
+                || cx.limits().nodes.get(name).is_some_and(|it| it.is_unmanaged);
+        }
         if result.node == cx.config().id.into()
             && entry.interval == 0
             && !entry.is_probe()
@@ -270,15 +300,24 @@ impl Restart {
         if cx.membership.phase() != Phase::Joined {
             let mut shared = saved.as_ref().map_or(&*inherited, |it| &it.shared).clone();
             shared.closed.iter_mut().for_each(|it| cx.view().members.iter().for_each(|id| it.reopen(id.0)));
-            shared.tickets.iter_mut().for_each(|it| it.members.extend(&cx.view().members));
+            shared.status.iter_mut().for_each(|it| it.members.extend(&cx.view().members));
             return if shared.ring == cx.view().ring { shared } else { Shared::default() };
         }
-        let closed = admission.gate().closed(cx.config().id.0);
-        inherited.closed.take_if(|_| closed.is_some());
+        let saves_remotes = Feature::LastingRemoteStates.is_in(cx.membership.levels().newest);
+        // any other remote host is probed when it is connected again
+        let is_saved = |host: &Host| {
+            let node = cx.limits().nodes.get(&String::from(host.clone())).filter(|it| it.launcher.is_none());
+            saves_remotes && node.is_some_and(|it| it.is_unmanaged || admission.gate().is_closed(host))
+        };
+        let closed = admission.gate().closed(cx.config().id.0, is_saved);
+        if closed.is_some() {
+            (inherited.closed, inherited.unmanaged) = (None, None);
+        }
+        let unmanaged = closed.as_ref().filter(|it| it.has_remotes()).map(|_| admission.unmanaged().clone());
         let attributes = |it: &TicketState| {
             it.attributes.iter().map(|(name, it)| (name.to_string(), it.to_string())).collect()
         };
-        let states = cx
+        let tickets = cx
             .replica()
             .states()
             .status
@@ -286,8 +325,14 @@ impl Restart {
             .iter()
             .map(|it| (it.id.to_string(), attributes(it)))
             .collect();
-        let tickets = Some(Tickets { states, members: cx.members().ids().collect() });
-        Shared { ring: cx.view().ring, closed: closed.or_else(|| inherited.closed.clone()), tickets }
+        let nodes =
+            if saves_remotes { cx.store.saved_nodes(&cx.membership, cx.now) } else { BTreeMap::new() };
+        Shared {
+            ring: cx.view().ring,
+            closed: closed.or_else(|| inherited.closed.clone()),
+            status: Some(SavedStatus { tickets, nodes, members: cx.members().ids().collect() }),
+            unmanaged: unmanaged.or_else(|| inherited.unmanaged.clone()),
+        }
     }
 }
 

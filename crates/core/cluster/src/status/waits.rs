@@ -10,7 +10,7 @@ use crate::dc::Dc;
 use crate::fencing::Fencing;
 use crate::members::Condition;
 use crate::wait::{Published, names};
-use crate::{Body, Feature, NodeId, NodeName, Op, Phase, Remedy, Unproven, Wait, WaitKind};
+use crate::{Body, Feature, NodeId, NodeName, Op, OperationKey, Phase, Remedy, Unproven, Wait, WaitKind};
 
 /// An operation is listed once it has run for so many seconds.
 const SLOW: i64 = 5;
@@ -111,8 +111,10 @@ impl Status {
                 deadline: Some(cx.now.epoch_of(until)),
                 ..Wait::new(WaitKind::Backoff, &node, text, vec![repair])
             };
-            wait.blocking(Op::Start, &key.resource).add_to(&mut all);
+            let is_promotion = key.key == OperationKey::new(&key.resource, &Op::Promote, 0);
+            wait.blocking(if is_promotion { Op::Promote } else { Op::Start }, &key.resource).add_to(&mut all);
         }
+        all.extend(dc.loops().waits());
         all.sort_by_key(|it| !it.kind.needs_administrator());
         all
     }

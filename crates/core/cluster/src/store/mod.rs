@@ -20,6 +20,7 @@ mod operations;
 mod remotes;
 pub mod replica;
 mod round;
+mod saved_nodes;
 pub mod states;
 
 use std::cell::OnceCell;
@@ -40,6 +41,7 @@ use idle::Idle;
 use node_attributes::NodeAttributes;
 pub(crate) use operations::Taken;
 pub(crate) use round::without_quorum;
+pub(crate) use saved_nodes::SavedNode;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Store {

@@ -4,12 +4,13 @@ use cib::status::{MemberState, NodeState};
 
 use super::edits::{delete, modify_scope, modify_status};
 use super::{Store, Written};
+use crate::history::ResourceHistory;
 use crate::members::Membership;
 use crate::message::RemoteUp;
 use crate::replica::node_state_path;
 use crate::state_form::StateForm;
 use crate::text::{Fragment, as_id};
-use crate::{AnyNode, Edit, Feature, NodeId};
+use crate::{AnyNode, Edit, Feature, NodeId, Now};
 
 /// By how much moments of two hosts may differ that are one, in seconds (rule 4.73.6).
 const TOLERANCE: i64 = 20;
@@ -25,7 +26,13 @@ impl Store {
     }
 
     /// The member `from` has connected to a remote node.
-    pub fn write_remote_up(&mut self, from: NodeId, up: &RemoteUp, membership: &Membership) -> Written {
+    pub fn write_remote_up(
+        &mut self,
+        from: NodeId,
+        up: &RemoteUp,
+        membership: &Membership,
+        now: Now,
+    ) -> Written {
         let (name, form) = (&up.name, membership.state_form());
         let state = self.remote_state(name);
         // of what a lost member had under way there nobody will hear
@@ -38,33 +45,44 @@ impl Store {
             return Written { has_new_configuration: false };
         }
         let member = state.map(|state| form.member(&state));
-        self.forget_remote(name, member.is_some_and(|member| has_run_since(member, up)), membership);
+        self.forget_remote(name, member.is_some_and(|member| has_run_since(member, up)), membership, now);
         self.write_status(&[connected_state(name, up.at, form)], membership);
         self.write_own(start_state(up).as_slice(), up.at, membership)
     }
 
-    /// Forgets what ran on a remote node, but for what is locked to it, and its attributes unless it keeps them.
-    fn forget_remote(&mut self, name: &str, keeps_attributes: bool, membership: &Membership) {
+    /// Forgets what ran on a remote node, but for what is locked to it. If the host `has_run` all the time, it keeps its
+    /// attributes, and the failures that wait for an administrator.
+    fn forget_remote(&mut self, name: &str, has_run: bool, membership: &Membership, now: Now) {
         let node = AnyNode::Remote(name.to_owned());
+        let mut blocked = self.history().of_node(&node).clone();
+        let keeps_failures = has_run && membership.has(Feature::LastingRemoteStates);
+        blocked.retain(|resource, it| keeps_failures && self.is_blocked(resource, it, now));
+        blocked.values_mut().for_each(ResourceHistory::forget_recurring);
         let history = self.replica.history_mut();
         history.in_flight.retain(|key, _| key.node != node);
         if let Some(all) = history.nodes.get_mut(&node) {
             all.retain(|_, history| history.shutdown_lock.is_some_and(|lock| lock != 0));
             all.values_mut().for_each(|history| history.entries.clear());
+            all.append(&mut blocked);
         }
         let shown = self.replica.histories().into_iter().find(|(id, ..)| id == name);
         let shown = shown.map(|(.., resources)| resources).unwrap_or_default();
         self.write_histories(shown.iter().map(|resource| (&node, resource.as_str())));
-        if !keeps_attributes {
+        if !has_run {
             self.forget_remote_attributes(name, membership);
         }
+    }
+
+    /// Whether a probe would end `on-fail=block`.
+    pub(super) fn is_blocked(&self, resource: &str, history: &ResourceHistory, now: Now) -> bool {
+        history.needs_recovery(resource) && self.limits(now).blocking.contains(resource)
     }
 
     /// Recurring operations ended with the connection that was taken over: the next plan has them again.
     fn forget_remote_monitors(&mut self, name: &str) {
         let node = AnyNode::Remote(name.to_owned());
         let Some(all) = self.replica.history_mut().nodes.get_mut(&node) else { return };
-        all.values_mut().for_each(crate::history::ResourceHistory::forget_recurring);
+        all.values_mut().for_each(ResourceHistory::forget_recurring);
         let resources: Vec<String> = all.keys().cloned().collect();
         self.write_histories(resources.iter().map(|resource| (&node, resource.as_str())));
     }

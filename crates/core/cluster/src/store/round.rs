@@ -10,7 +10,7 @@ use super::edits::{delete, modify, modify_scope, modify_status, set_property};
 use super::node_attributes::id_in_status;
 use super::{Store, Written};
 use crate::attributes::{Attributes, SHUTDOWN};
-use crate::checkpoint::{FEATURE_SET_ATTRIBUTE, is_of_one_daemon};
+use crate::checkpoint::{FEATURE_SET_ATTRIBUTE, SavedStatus, is_of_one_daemon};
 use crate::fencing::UNFENCING_ATTRIBUTES;
 use crate::history::{History, InFlight, InFlightKey, ResourceHistory};
 use crate::join::{Hello, dc_version};
@@ -94,7 +94,7 @@ impl Agreement<'_> {
 
     /// Each member's own values win; the DC's for remote nodes; values of lost nodes are gone, unless only their daemon
     /// restarts (rule 4.28). Each member's feature set is one of its attributes (rule 4.22.5).
-    fn attributes(&self, replica: &Replica, history: &History) -> Attributes {
+    fn attributes(&self, restored: &Attributes, replica: &Replica, history: &History) -> Attributes {
         let Agreement { dc, hellos, .. } = *self;
         let mut attributes: Attributes = dc.attributes.clone();
         let cluster_nodes = self.cluster_node_names(replica);
@@ -106,8 +106,9 @@ impl Agreement<'_> {
         for hello in self.accepted() {
             attributes.take_node(&hello.attributes, &hello.name);
         }
-        let kept = self.kept_attributes();
-        kept.nodes().iter().for_each(|name| attributes.take_node(&kept, name));
+        for kept in [&self.kept_attributes(), restored] {
+            kept.nodes().iter().for_each(|name| attributes.take_node(kept, name));
+        }
         for hello in self.accepted() {
             attributes.update(
                 &AttributeUpdate::set(&hello.name, FEATURE_SET_ATTRIBUTE, &hello.feature_set),
@@ -241,20 +242,25 @@ impl Agreement<'_> {
         changes
     }
 
-    /// The tickets of a cluster whose daemons have all restarted (rule 4.38.12). Each of them has to be back, and has to have
-    /// saved the same state: one may have heard of a revocation that the others have missed.
-    fn restored_tickets(&self, replica: &Replica) -> Vec<Edit> {
-        let offers = Vec::from_iter(self.accepted().filter_map(|hello| hello.tickets.as_ref()));
+    /// What the daemons have saved, if they have all restarted and are all back (rule 4.38.12). Only what is alike in each
+    /// counts: one may have heard of a change that the others have missed.
+    pub(super) fn saved_statuses(&self) -> Vec<&SavedStatus> {
+        let offers = Vec::from_iter(self.accepted().filter_map(|hello| hello.saved_status.as_ref()));
         let offers_too =
-            |id: &NodeId| self.accepted().any(|hello| hello.id == *id && hello.tickets.is_some());
+            |id: &NodeId| self.accepted().any(|hello| hello.id == *id && hello.saved_status.is_some());
         let is_complete =
             self.has(Feature::SavedClusterState) && offers.iter().flat_map(|it| &it.members).all(offers_too);
-        let Some(first) = offers.first().filter(|_| is_complete) else { return Vec::new() };
+        if is_complete { offers } else { Vec::new() }
+    }
+
+    fn restored_tickets(&self, replica: &Replica) -> Vec<Edit> {
+        let offers = self.saved_statuses();
+        let Some(first) = offers.first() else { return Vec::new() };
         let (cib, mut changes) = (replica.states(), Vec::new());
-        for (id, attributes) in &first.states {
+        for (id, attributes) in &first.tickets {
             let expires =
                 attributes.iter().find(|(name, _)| name == "expires").and_then(|(_, it)| it.parse().ok());
-            if offers.iter().all(|it| it.states.get(id) == Some(attributes))
+            if offers.iter().all(|it| it.tickets.get(id) == Some(attributes))
                 && cib.status.tickets.iter().all(|known| *known.id != **id)
                 && !expires.is_some_and(|at: i64| (1..=self.dc.now).contains(&at))
             {
@@ -322,10 +328,11 @@ impl Store {
     }
 
     /// Takes the histories and attributes that the members have told. The CIB shows them after [`Store::write_round`].
-    pub fn take_round(&mut self, round: &Agreement<'_>) {
+    pub fn take_round(&mut self, round: &Agreement<'_>, membership: &Membership) {
+        let restored = self.restore_nodes(round, membership);
         let history = round.history(&self.history().in_flight, &self.replica);
         *self.replica.history_mut() = history;
-        self.attributes.replace(round.attributes(&self.replica, self.replica.history()));
+        self.attributes.replace(round.attributes(&restored, &self.replica, self.replica.history()));
         if round.has(Feature::UnusedAttributesDropped) {
             self.attributes.drop_unused();
         }

@@ -8,8 +8,8 @@ use crate::WatchdogDuty;
 use crate::context::Context;
 use crate::execution::Execution;
 use crate::fencing::Fencing;
+use crate::fencing::disarming::lasting_resources;
 use crate::fencing::watchdog::{LEFT_ARMED, LEFT_RUNNING};
-use crate::remote::host::is_connection;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Watchdog {
@@ -73,9 +73,5 @@ impl Watchdog {
 }
 
 fn may_run_resources(cx: &Context) -> bool {
-    let mut own = cx.history().of_node(&cx.config().id.into()).iter();
-    // fence devices and connections end with the daemon
-    own.any(|(name, it)| {
-        it.agent.class != "stonith" && !is_connection(&it.agent) && it.highest_role(name).is_some()
-    })
+    lasting_resources(&cx.config().id.into(), cx).next().is_some()
 }

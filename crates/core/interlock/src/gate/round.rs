@@ -34,6 +34,13 @@ impl Summary {
         self.is_trusted
     }
 
+    /// Whether it counts on a storage fencing of this node, or would once a pending fencing ends.
+    fn may_have_cut_off(&self, node: &Host) -> bool {
+        self.table.hosts.get(node).is_some_and(|it| it.is_cut_off)
+            || self.table.fencings.values().any(|it| it.target == *node)
+            || self.ends.may_have_cut_off(node)
+    }
+
     /// The absent cluster nodes that are closed after a join round with these members. `nodes`: the size of the cluster.
     #[must_use]
     pub fn closed_nodes(summaries: &BTreeMap<u32, &Summary>, nodes: usize) -> BTreeSet<u32> {
@@ -112,7 +119,7 @@ impl Gate {
         let (recalled, ends) = recalled.unwrap_or_default();
         for (host, recalled) in recalled {
             let is_open = table.hosts.get(&host).is_some_and(|it| it.standing != Standing::Closed);
-            recalled.record.into_iter().filter(|_| is_open).for_each(|it| table.close(&host, it));
+            recalled.record.into_iter().filter(|_| is_open).for_each(|it| table.restore(&host, it));
             table.fencings.extend(recalled.fencings);
         }
         for (id, summary) in summaries {
@@ -134,16 +141,14 @@ impl Gate {
             }
             record.merge(&own, |others, own| own.or(others.without_proofs()));
             (record.boot, record.is_off, record.is_cut_off) = (summary.boot.clone(), false, false);
-            (record.number, record.revoked) = (summary.number, own.revoked);
+            (record.number, record.revoked, record.has_left) = (summary.number, own.revoked, false);
         }
-        let trusted = || summaries.iter().filter(|(_, summary)| summary.is_trusted);
         // K11: the daemon that has fenced it may not have seen this round end
         let has_survived = |id: &u32| {
-            let is_cut_off =
-                |it: &Summary| it.table.hosts.get(&Host::Node(*id)).is_some_and(|it| it.is_cut_off);
-            inventory.number.is_some() && trusted().any(|(_, it)| is_cut_off(it))
+            inventory.number.is_some() && summaries.values().any(|it| it.may_have_cut_off(&Host::Node(*id)))
         };
-        let trusted = trusted().map(|(id, _)| *id).filter(|id| !has_survived(id)).collect();
+        let trusted = summaries.iter().filter(|(id, it)| it.is_trusted && !has_survived(id));
+        let trusted = trusted.map(|(id, _)| *id).collect();
         let (members, number) = (summaries.keys().copied().collect(), inventory.number.unwrap_or(0));
         for id in &inventory.without_daemon {
             table.hosts.entry(Host::Node(*id)).and_modify(|record| record.is_off = false);

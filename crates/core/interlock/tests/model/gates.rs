@@ -177,7 +177,7 @@ impl Gates {
 
     /// What the daemon `own` saves now, if it may.
     pub fn save(&mut self, own: u8, id: GateId) -> Option<SavedId> {
-        let closed = self.get(id).closed(own.into())?;
+        let closed = self.get(id).closed(own.into(), |_| true)?;
         Some(self.saved.number(Some(closed)) as SavedId)
     }
 
@@ -207,7 +207,9 @@ impl Gates {
                 dropped = daemon.end_round(own.into(), is_leaving, number.into(), policy).1;
             }
             Event::Heard(member) => daemon.gate_mut().note_heard(member.into()),
-            Event::Unfenced(member) => daemon.note_unfencing(member.into(), policy.nodes.into()),
+            Event::Unfenced(member) => {
+                daemon.note_unfencing(member.into(), policy.nodes.into(), policy.quorum() == 1)
+            }
             Event::ConsidersRound { other_votes } => {
                 let has_quorum = |count: usize| count as u32 + other_votes >= policy.quorum();
                 reaction.confirms = daemon.confirmation_due(has_quorum, policy).map(|count| count as u8);

@@ -16,10 +16,12 @@ const MIGRATING: Setup = Setup { migrate: true, ..TWO };
 /// Clusters with too many states to visit them all.
 const REMOTE: Setup = Setup { remotes: 1, pending: 3, ..TWO };
 const THREE: Setup = Setup { nodes: 3, pending: 3, ..TWO };
-const LARGE: [Setup; 22] = [
+const LARGE: [Setup; 24] = [
     Setup { numbers: true, restarts: true, migrate: true, pending: 3, ..TWO },
     Setup { numbers: true, storage: true, restarts: true, all_results: true, pending: 3, ..TWO },
     Setup { numbers: true, ..THREE },
+    Setup { numbers: true, storage: true, ..THREE },
+    Setup { restarts: true, migrate: true, all_results: true, ..REMOTE },
     Setup { numbers: true, migrate: true, confirmations: true, boots: true, remotes: 1, ..THREE },
     Setup { numbers: true, restarts: true, quorum_node: true, ..THREE },
     Setup { numbers: true, restarts: true, limit: 2, nodes: 4, ..THREE },
@@ -87,7 +89,7 @@ fn two_nodes_with_restarts_and_reboots_in_all_states() {
 #[ignore = "takes long: cargo xtask test runs it"]
 fn two_nodes_with_remembered_ends_or_storage_fencing_in_all_states() {
     holds_in_all_states(Setup { numbers: true, ..TWO });
-    holds_in_all_states(Setup { storage: true, ..TWO });
+    holds_in_all_states(Setup { storage: true, numbers: true, ..TWO });
 }
 
 #[test]
@@ -105,7 +107,7 @@ fn each_assumption_is_needed() {
         ),
         exhaustive(Setup { broken: Broken::RingChangeIgnored, restarts: true, ..TWO }),
         random_runs(Setup { broken: Broken::NumberIsNotStored, numbers: true, ..THREE }, 3000),
-        exhaustive(Setup { broken: Broken::UnfencingIgnored, storage: true, ..TWO }),
+        exhaustive(Setup { broken: Broken::UnfencingIgnored, storage: true, numbers: true, ..TWO }),
     ];
     let problems = found.map(|finding| finding.map_err(|(problem, _)| problem));
     assert!(problems.iter().all(|it| *it == Err(Problem::DoubleStart)), "{problems:?}");

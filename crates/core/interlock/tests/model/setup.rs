@@ -48,8 +48,7 @@ pub struct Setup {
     pub quorum_node: bool,
     /// Nodes store the numbers of their rounds with quorum, and daemons remember ends. With two nodes the number stays 1.
     pub numbers: bool,
-    /// Fencing only cuts a host off from the storage, and a node unfences itself while the service does not run there. No node
-    /// leaves: one that returns behind a split can fence the other just before that unfences itself, which is a known issue.
+    /// Fencing only cuts a host off from the storage, and a node unfences itself while the service does not run there.
     pub storage: bool,
     pub broken: Broken,
 }

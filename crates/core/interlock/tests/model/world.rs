@@ -175,7 +175,6 @@ impl World {
             Step::DaemonRestarts(node) => self.restart(s, node),
             Step::StopsHearing(node) => self.end_round(s, node, false),
             Step::Leaves(node) => {
-                need(!self.setup.storage)?;
                 self.deliver(s, s.rings[node as usize] & !(1 << node), Event::Left(node));
                 self.end_round(s, node, self.setup.broken != Broken::LeaverStaysTrusted);
                 s.saved[node as usize] = 0;

@@ -23,6 +23,8 @@ mod tests;
 pub struct Extra {
     /// Pseudo-actions around changes of clones that notify.
     announcements: Index<ResourceId, notify::Announcements>,
+    /// By top-level resource, the probes that its promotions wait for.
+    probes_before_promotion: Index<ResourceId, Vec<crate::model::ActionId>>,
     /// What the plan means for people, once it is made.
     pub summary: summary::Summary,
 }

@@ -99,6 +99,11 @@ pub(super) fn announce_promotion(
 ) {
     if model.resources[clone].notify {
         let promotion = around(model, clone, promote, promoted);
+        // a probe may find a promoted instance, and the promotion would then have been announced in vain
+        let probes = model.actions_extra.probes_before_promotion.get(&model.top_of(clone)).cloned();
+        for (probe, pre) in probes.into_iter().flatten().zip(promotion.pre.into_iter().cycle()) {
+            relate(model, probe, pre.call, Properties::PLAIN);
+        }
         model.actions_extra.announcements.entry(clone).or_default().promote = Some(promotion);
     }
 }

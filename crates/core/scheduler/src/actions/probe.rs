@@ -394,6 +394,7 @@ fn create(model: &mut Model<'_>, resource: ResourceId, node: NodeId) {
         let top = model.top_of(resource);
         if model.resources[top].promotable || model.resources[top].is_bundle() {
             order(model, Side::Action(probe), Side::task(top, Task::Promote), Properties::PLAIN, cause);
+            model.actions_extra.probes_before_promotion.entry(top).or_default().push(probe);
         }
     }
 }

@@ -517,10 +517,18 @@ fn apart_though_ordered(configuration: &Configuration) -> Vec<Advice> {
         .any(|it| !configuration.children(it).is_empty());
     let single =
         |it: Option<NodeId>| it.is_some_and(|it| ["primitive", "group"].contains(&configuration.name(it)));
+    // an instance on a node without a replica never starts
+    let is_clone_after_bundle = |first: Option<NodeId>, then: Option<NodeId>| {
+        let is_interleave = |it: NodeId| {
+            configuration.attribute(it, "name") == "interleave"
+                && cib::value::is_true(Some(configuration.attribute(it, "value")))
+        };
+        first.is_some_and(|it| configuration.name(it) == "bundle")
+            && then.is_some_and(|it| configuration.descendants(it).into_iter().any(is_interleave))
+    };
     let advice = |it: NodeId| {
         let [first, then] = pair(it, ["first", "then"]);
-        let is_apart = single(first)
-            && single(then)
+        let is_apart = (single(first) && single(then) || is_clone_after_bundle(first, then))
             && first != then
             && !has_sets
             && configuration.attribute(it, "kind") != "Optional"
@@ -606,6 +614,22 @@ mod tests {
         };
         assert_eq!(topics(order), [Topic::ApartThoughOrdered]);
         assert_eq!(topics(&format!("{order}{with}")), []);
+    }
+
+    #[test]
+    fn an_interleaved_clone_needs_a_colocation_with_the_bundle_before_it() {
+        let order = "<constraints><rsc_order id='o' first='box' then='dbs'/></constraints>";
+        for (interleave, expected) in [("true", true), ("false", false)] {
+            let meta = format!(
+                "<meta_attributes id='a'><nvpair id='i' name='interleave' value='{interleave}'/></meta_attributes>"
+            );
+            let resources = format!(
+                "<bundle id='box'><podman image='box'/></bundle><clone id='dbs'>{meta}{}</clone>",
+                db("")
+            );
+            let all = found(TWO, &resources, order);
+            assert_eq!(all.iter().any(|(topic, _)| *topic == Topic::ApartThoughOrdered), expected, "{all:?}");
+        }
     }
 
     #[test]

@@ -274,10 +274,30 @@ impl Runner {
             // the configuration may name another agent by now (rule 4.10.7)
             job.agent = history.agent.clone();
         }
+        if is_for_proof && let Some(interval) = self.monitor_interval(&action, facts) {
+            job.parameters.insert("CRM_meta_interval".to_owned(), interval.to_string());
+        }
         if job.operation == Op::Stop && is_connection(&job.agent) && self.vacates(&job.resource, facts) {
             job.parameters.insert(VACATED.to_owned(), true.to_string());
         }
         batch.work.push(work(&action, executor, Task::Run(Box::new(job))));
+    }
+
+    /// For the probe of a working instance, the interval of the monitor that follows it. The agent is told that, because some
+    /// reset a promotion score in each probe (rule 4.33.12).
+    fn monitor_interval(&self, probe: &Action, facts: &Facts<'_>) -> Option<u32> {
+        let key = in_flight_key(probe).filter(|_| Op::of(probe) == Op::Monitor)?;
+        facts.history().resource(&key.node, &key.resource).filter(|it| it.works(&key.resource))?;
+        let is_monitor = |it: &&Action| {
+            it.work() == Kind::Operation
+                && Op::of(it) == Op::Monitor
+                && it.interval() > 0
+                && in_flight_key(it).is_some_and(|it| (&it.node, &it.resource) == (&key.node, &key.resource))
+        };
+        let planned = self.walker.graph().actions().find(is_monitor).map(Action::interval);
+        let running =
+            facts.history().resource(&key.node, &key.resource)?.entries.values().map(|it| it.interval).max();
+        planned.or(running.filter(|it| *it > 0).and_then(|it| it.try_into().ok()))
     }
 
     /// Whether the plan neither connects to a remote node again nor has anything left to do there, fencing included,

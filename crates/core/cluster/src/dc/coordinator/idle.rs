@@ -28,7 +28,7 @@ pub struct IdleWork {
     moves_ended: Option<Version>,
     /// The last removal of expired maintenance was sent for this configuration; if it fails, it is not repeated.
     maintenance_ended: Option<Version>,
-    /// The same for storing that a fence device is distrusted.
+    /// The same for storing that a fence device or a watchdog does not work, or works again.
     distrust_stored: Option<Version>,
 }
 

@@ -58,6 +58,9 @@ pub struct Coordinator {
     refreshed: BTreeSet<(AnyNode, String)>,
     /// Since when monitors and clean-up yield to starts and stops.
     low_priority_since: Option<u64>,
+    /// A failure has aborted the transition in which only this node's own shutdown was left to it.
+    #[serde(default)]
+    is_leave_overtaken: bool,
     idle: IdleWork,
     problem: Option<String>,
 }
@@ -140,6 +143,8 @@ impl Coordinator {
         if what.is_input() {
             self.moves.forget(false);
         }
+        self.is_leave_overtaken |= matches!(what, Trigger::OperationFailed { .. })
+            && self.runners.iter().any(|it| it.leave.is_some());
         self.runners.iter_mut().for_each(Runner::interrupt);
         self.abort(&what.scope());
         let delay = cx.options().transition_delay;
@@ -170,8 +175,9 @@ impl Coordinator {
         self.schedule.held_until()
     }
 
-    pub fn is_recheck_due(&self) -> bool {
-        self.schedule.has(&Trigger::Recheck)
+    /// Whether the next plan repeats the failed probes for proofs. A change of the configuration may force a move.
+    pub fn is_retry_due(&self) -> bool {
+        self.schedule.has(&Trigger::Recheck) || self.schedule.has(&Trigger::ConfigurationChanged)
     }
 
     /// Asks for another plan without an event.
@@ -368,7 +374,11 @@ impl Coordinator {
 
     /// The resources of the transitions that are waiting for the fencing of this node, and so will notify of its instances.
     pub fn awaiting_fencing(&self, node: &str) -> BTreeSet<&str> {
-        self.runners.iter().filter(|runner| runner.fences(node)).flat_map(Runner::open_resources).collect()
+        self.runners
+            .iter()
+            .filter(|runner| runner.fences(node))
+            .flat_map(Runner::notifying_resources)
+            .collect()
     }
 
     pub fn is_fencing(&self, node: &str) -> bool {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use cib::base_name;
 use scheduler::{Deferred, Dependencies, Sets};
-use transition::{Action, Graph};
+use transition::{Action, Graph, Work};
 
 use super::runner::{Runner, fencing_target, has_effect};
 use super::{Coordinator, Effect, Facts};
@@ -41,6 +41,7 @@ impl Coordinator {
             return (Deferred::default(), self.fail_plan(&reason, size, edits, *last, facts));
         }
         self.problem = None;
+        self.leave_first(&mut planned, facts);
         let mut fenced: Vec<NodeName> =
             planned.graph.actions().filter_map(fencing_target).map(NodeName::from).collect();
         fenced.extend(connection_attempts(&planned.graph, facts));
@@ -81,6 +82,25 @@ impl Coordinator {
             self.series.clear();
         }
         (deferred, effects)
+    }
+
+    /// A service that keeps failing on another node must not keep the DC from leaving. As in Pacemaker, the next DC recovers it
+    /// (rule 4.34.8).
+    fn leave_first(&self, planned: &mut Planned, cx: &Context) {
+        if !self.is_leave_overtaken || self.is_busy() {
+            return;
+        }
+        let is_own = |it: &Action| it.executor().is_some_and(|node| cx.config().name == *node.name);
+        let own = Vec::from_iter(planned.graph.synapses.iter().filter(|it| is_own(&it.action)));
+        let [shutdown] = own[..] else { return };
+        let others_leave = planned
+            .graph
+            .actions()
+            .any(|it| matches!(it.work(), Work::Fence | Work::Shutdown) && !is_own(it));
+        if shutdown.action.work() == Work::Shutdown && shutdown.triggers.is_empty() && !others_leave {
+            let id = shutdown.action.id;
+            planned.remove(|it| it.id != id);
+        }
     }
 
     /// Nothing is done until an event leads to a plan that works (rule 4.25.5). `size`: the number of resources, if it is known.

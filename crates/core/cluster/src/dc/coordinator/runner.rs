@@ -132,10 +132,19 @@ impl Runner {
         self.open_actions().filter(|action| action.instance.is_some()).flat_map(Action::nodes)
     }
 
-    /// Like [`Runner::busy_resources`], but pseudo-actions count too.
-    pub fn open_resources(&self) -> impl Iterator<Item = &str> {
-        let open = self.walker.graph().actions().filter(|action| self.walker.is_open(action.id));
-        open.filter_map(|action| self.dependencies.resource_of(action))
+    /// The resources that have an open action of any kind, and whose `post-stop` notifications no abort has skipped.
+    pub fn notifying_resources(&self) -> BTreeSet<&str> {
+        let resources = |is_meant: &dyn Fn(&Action) -> bool| {
+            let actions = self.walker.graph().actions().filter(|it| is_meant(it));
+            BTreeSet::from_iter(actions.filter_map(|action| self.dependencies.resource_of(action)))
+        };
+        let is_skipped = |action: &Action| {
+            is_post_notification(action)
+                && action.meta("notify_operation").is_some_and(|it| &**it == "stop")
+                && !self.walker.is_open(action.id)
+                && self.walker.outcome(action.id).is_none()
+        };
+        &resources(&|it| self.walker.is_open(it.id)) - &resources(&is_skipped)
     }
 
     pub fn finish(&mut self, action: u32, is_success: bool) {
@@ -438,8 +447,11 @@ impl Runner {
 }
 
 fn outlasts_abort(action: &Action) -> bool {
-    action.is_pseudo()
-        || Op::of(action) == Op::Notify && action.meta("notify_type").is_some_and(|it| &**it == "post")
+    action.is_pseudo() || is_post_notification(action)
+}
+
+fn is_post_notification(action: &Action) -> bool {
+    Op::of(action) == Op::Notify && action.meta("notify_type").is_some_and(|it| &**it == "post")
 }
 
 /// The fencing of a guest is a pseudo-action, but the members have to be told.

@@ -69,6 +69,8 @@ impl Replay<'_> {
         }
         let mut events = entries.iter().filter_map(|entry| Event::read(entry));
         let Some(event) = events.rfind(|event| event.status != status::PENDING) else { return false };
+        let is_slow =
+            event.entry.exec_time.unwrap_or(0) / 1000 + 1 >= failure_timeout_seconds(model, self.resource);
         let has_failed = match event.task {
             // the DC recorded this timeout for the node
             _ if event.status == status::TIMED_OUT && event.entry.call_id == Some(-1) => true,
@@ -78,6 +80,7 @@ impl Replay<'_> {
                     && event.rc != rc::NOT_RUNNING
                     && !reports_running(event.entry)
                     && !event.is_masked_probe_failure()
+                    && (event.status != status::DONE || is_slow)
             }
         };
         has_failed && !matches!(self.configured_handling(model, &event), OnFail::Ignore | OnFail::Block)
