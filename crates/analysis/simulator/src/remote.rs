@@ -78,6 +78,7 @@ impl World {
         (host.powered, host.off_at, host.daemon, host.returns_at) = (false, Some(self.time), None, None);
         (host.active, host.promoted, host.processes) = Default::default();
         host.network.forget();
+        self.falsely_fenced.remove(name);
         self.note(name, "power off");
     }
 

@@ -10,6 +10,7 @@ pub mod copies;
 pub mod exclusive;
 mod fencing;
 mod fixed_point;
+mod inherited;
 mod order;
 mod overlap;
 mod placement;
@@ -112,7 +113,7 @@ pub(crate) fn when_idle(world: &mut World) {
 }
 
 /// What the scheduler makes of a CIB now.
-fn plan<'a>(world: &World, cib: &'a cib::Cib) -> scheduler::Plan<'a> {
+pub(crate) fn plan<'a>(world: &World, cib: &'a cib::Cib) -> scheduler::Plan<'a> {
     scheduler::plan(cib, world.now(0).local().into(), PlanOptions::default())
 }
 

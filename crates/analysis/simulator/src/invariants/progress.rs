@@ -13,7 +13,7 @@ use transition::{Action, Work};
 
 use super::copies::{is_service, primitives};
 use super::recovery::{is_monitored, real_copies};
-use super::{is_held, plan};
+use super::{inherited, is_held, plan};
 use crate::world::World;
 
 /// How each violation of this invariant begins.
@@ -72,7 +72,7 @@ pub fn overdue(world: &World) -> BTreeSet<String> {
             let begun = operations(&plan, id, begin).filter(|it| !hindered.contains(&it.id)).count();
             let kept = if is_watched { kept(world, &plan, id, is_promotion) } else { 0 };
             let (real, wanted) = (real_copies(world, id, is_promotion).count(), kept + begun);
-            if real < wanted {
+            if real < wanted && !inherited::excused(&plan.model).contains(id) {
                 found.insert(format!("a service {problem}: {id}"));
             }
         }

@@ -10,7 +10,9 @@ use scheduler::model::Model;
 
 use super::copies::{Policy, is_service, pairs, primitives};
 use super::progress::operations;
-use super::{fixed_point, is_at_fixed_point, is_held, is_on_node_in_maintenance, plan, replicas_agree};
+use super::{
+    fixed_point, inherited, is_at_fixed_point, is_held, is_on_node_in_maintenance, plan, replicas_agree,
+};
 use crate::world::World;
 
 /// How each violation of this invariant begins.
@@ -126,7 +128,7 @@ pub fn services_run(world: &World) -> Result<(), String> {
             let is_free = |host: &&str| is_promotion || !held.contains(&(id.to_owned(), (*host).to_owned()));
             let real = real_copies(world, id, is_promotion).filter(is_free).count();
             let wanted = operations(&planned, id, begin).take(most).count();
-            if real < wanted {
+            if real < wanted && !inherited::excused(&plan(world, &cib).model).contains(id) {
                 return Err(format!("a service lacks {state} copies: {id} has {real} of {wanted}"));
             }
         }

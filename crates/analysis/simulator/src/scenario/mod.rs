@@ -9,6 +9,7 @@ mod detection;
 mod failure;
 mod line;
 mod lines;
+mod loops;
 mod play;
 mod recover;
 mod remedies;

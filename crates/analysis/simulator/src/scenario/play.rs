@@ -13,6 +13,7 @@ use language::{Fault, Place, objects, put};
 use xml::Document;
 
 use super::line::{Conduct, Deed, EXISTING, Step, When};
+use super::loops;
 use super::setup::{Beginning, Checks};
 use super::trace::Narrator;
 use super::watchdog::Watchdogs;
@@ -74,6 +75,8 @@ pub(super) struct Player {
     has_damaged_disk: bool,
     /// See [`Player::check_remedies`].
     pub(super) tried_remedies: std::collections::BTreeSet<String>,
+    /// False while a remedy is tried, which has to work by itself.
+    pub(super) repairs_agents: bool,
     /// What the last event deleted, if the cluster was idle then.
     deleted: Vec<String>,
     /// How many sessions tools on remote hosts have opened.
@@ -122,6 +125,7 @@ impl Player {
             named_contact: None,
             has_damaged_disk: false,
             tried_remedies: Default::default(),
+            repairs_agents: true,
             deleted: Vec::new(),
             sessions: 0,
             stamps: Default::default(),
@@ -219,9 +223,13 @@ impl Player {
     /// Lets a moment pass. True if there is something to tell of it.
     fn advance(&mut self, milliseconds: u64) -> bool {
         let before = self.trace.len();
+        let look = self.world.time / loops::LOOK;
         self.world.run(milliseconds);
         self.tell();
         self.fire_watchdogs();
+        if self.world.time / loops::LOOK != look && self.repairs_agents {
+            self.repair_looping_agents();
+        }
         if self.world.planted.is_some() && self.trace.len() > MOST_LINES_WITH_BUG {
             self.world.violations.push(second_copy::ENDLESS.to_owned());
         }

@@ -17,6 +17,7 @@ impl Player {
     /// `down`: nodes that lose their power and stay off.
     pub(super) fn recover(&mut self, down: &[String], place: Place) {
         self.repair_agents();
+        self.reset_falsely_fenced();
         self.world.stay_off = down.iter().map(|name| self.world.id(name)).collect();
         for name in down {
             if self.world.host(name).powered {
@@ -41,6 +42,16 @@ impl Player {
         {
             self.world.violations.push(format!("{}, {problem}", recovery::NO_RECOVERY));
             self.tell();
+        }
+    }
+
+    /// The administrator does what a lying device has not done.
+    fn reset_falsely_fenced(&mut self) {
+        for host in self.world.falsely_fenced.clone() {
+            match self.world.remotes.contains_key(&host) {
+                true => self.world.power_off_remote(&host),
+                false => self.world.power_off(&host),
+            }
         }
     }
 

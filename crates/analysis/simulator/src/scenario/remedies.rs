@@ -26,6 +26,7 @@ impl Player {
     }
 
     fn try_remedy(mut self, contact: &str, wait: &Wait, remedy: &Remedy) -> Result<(), String> {
+        self.repairs_agents = !matches!(remedy, Remedy::EndLoop { .. });
         self.apply_remedy(contact, remedy)?;
         // a move that was let go can fail at its target, and be held again
         let may_return = matches!(remedy, Remedy::Release(_));
@@ -63,15 +64,12 @@ impl Player {
                 return Ok(());
             }
             Remedy::Manage(_) => return self.manage_everything(Place { line: 0, column: 0 }),
-            Remedy::Stickiness(resource) => {
-                let pair = "<nvpair id='kept-stickiness' name='resource-stickiness' value='INFINITY'/>";
-                let xml = format!("<meta_attributes id='kept' score='INFINITY'>{pair}</meta_attributes>");
-                let operation = cluster::Edit::Create {
-                    scope: None,
-                    xpath: Some(format!("//primitive[@id='{resource}']")),
-                    xml,
-                };
-                Request::Change(cluster::CibChange { operation, dry_run: false })
+            Remedy::Stickiness(resource) => add_meta_attribute(resource, "resource-stickiness", "INFINITY"),
+            Remedy::EndLoop { resources, .. } => {
+                for resource in resources {
+                    self.world.request(contact, add_meta_attribute(resource, "is-managed", "false"));
+                }
+                return Ok(());
             }
             Remedy::Confirm(node) => {
                 match self.world.remotes.contains_key(&**node) {
@@ -104,4 +102,12 @@ impl Player {
         }
         Ok(())
     }
+}
+
+fn add_meta_attribute(resource: &str, name: &str, value: &str) -> Request {
+    let pair = format!("<nvpair id='{resource}-remedy-{name}' name='{name}' value='{value}'/>");
+    let xml = format!("<meta_attributes id='{resource}-remedy' score='INFINITY'>{pair}</meta_attributes>");
+    let xpath = Some(format!("//primitive[@id='{resource}']"));
+    let operation = cluster::Edit::Create { scope: None, xpath, xml };
+    Request::Change(cluster::CibChange { operation, dry_run: false })
 }

@@ -135,6 +135,25 @@ const RESTARTS: &[&str] = &[
     "stop MOST|start node2|stop node1|start ALL",
 ];
 
+/// A device that reports success and does nothing. Only some seeds have it, too.
+const LIES: &[&str] = &[
+    "agent DEVICE reboot lies;fence NODE|agent DEVICE reboot works",
+    "agent DEVICE reboot lies;kill NODE|agent DEVICE reboot works",
+    "agent DEVICE reboot lies;split NODE|heal;agent DEVICE reboot works",
+];
+
+/// Beginnings of a cluster whose nodes have no configuration on their disks.
+const LOADS: &[&str] =
+    &["start|load", "start node1|load|start MOST", "start node1|load|stop node1|start MOST|start node1"];
+
+/// What a seed has beside its kinds of faults.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extra {
+    Restarts,
+    Lies,
+    Load,
+}
+
 /// The kinds in [`FAULTS`] in which nothing fails.
 const ROUTINE: [&str; 9] = [
     "shutdown",
@@ -256,19 +275,21 @@ pub(super) fn draw(
     cluster: &mut Cluster,
     mut late: Vec<Setting>,
     has_faults: bool,
-    has_restarts: bool,
+    extra: Option<Extra>,
     random: &mut Random,
 ) -> Vec<String> {
     let mut lines = speeds(cluster, random);
     lines.extend(super::writers::of_states(cluster, random));
-    lines.push("start".to_owned());
+    let beginning = (extra == Some(Extra::Load)).then(|| fill(LOADS, cluster, random)).flatten();
+    lines.extend(beginning.map_or_else(|| vec!["start".to_owned()], |it| it.concat()));
     let mut possible: Vec<_> = FAULTS
         .iter()
         .filter(|(name, it)| (has_faults || ROUTINE.contains(name)) && fill(it, cluster, random).is_some())
         .collect();
     let mut kinds = vec![MOVES];
     kinds.extend((0..random.between(2, 5)).map(|_| possible.remove(random.below(possible.len())).1));
-    kinds.extend(has_restarts.then_some(RESTARTS));
+    kinds.extend((extra == Some(Extra::Restarts)).then_some(RESTARTS));
+    kinds.extend((extra == Some(Extra::Lies)).then_some(LIES));
     let (mut left, mut open) = (random.between(4, 10), Vec::<Sequence>::new());
     let mut deleted: Vec<String> = Vec::new();
     let mut waits = random.chance(80);

@@ -11,11 +11,12 @@ mod writers;
 use random::Random;
 
 use self::cluster::Cluster;
+use self::events::Extra;
 pub use known::KnownFaults;
 pub use shrink::shrink;
 
 /// `check constraints` knows no waivers, and looks only at cluster nodes. A scenario with any of these goes without it.
-const BEYOND_CONSTRAINTS: [&str; 9] = [
+const BEYOND_CONSTRAINTS: [&str; 10] = [
     "remotes ",
     "guest ",
     "fence_simulated_fabric",
@@ -25,6 +26,7 @@ const BEYOND_CONSTRAINTS: [&str; 9] = [
     "resource-discovery",
     "delete ",
     "rsc_ticket",
+    " lies",
 ];
 
 /// One seed in so many replays each node beside itself, which takes several times as long.
@@ -63,7 +65,13 @@ fn scenario(seed: u64, has_faults: bool) -> String {
     let mut lines = cluster.lines();
     lines.extend(writers::of_actions(&cluster, &mut own));
     lines.extend(["check all", "check next-start"].map(str::to_owned));
-    let events = events::draw(&mut cluster, late, has_faults, has_faults && seed % 10 == 9, &mut random);
+    let extra = match seed % 20 {
+        9 | 19 => Some(Extra::Restarts),
+        7 => Some(Extra::Lies),
+        17 => Some(Extra::Load),
+        _ => None,
+    };
+    let events = events::draw(&mut cluster, late, has_faults, extra.filter(|_| has_faults), &mut random);
     let is_waived = |line: &String| BEYOND_CONSTRAINTS.iter().any(|words| line.contains(words));
     if is_plain && !lines.iter().chain(&events).any(is_waived) {
         lines.push("check constraints".to_owned());
@@ -80,7 +88,7 @@ mod tests {
     use super::*;
 
     /// Lines of the scenario language that no seed has, with the reason.
-    const EXEMPT_EVENTS: [(&str, &str); 16] = [
+    const EXEMPT_EVENTS: [(&str, &str); 14] = [
         ("tool", "it sends the requests that the other events send; the scenario 'remote-tools' has it"),
         ("checker", "reports change no decision; the scenario 'host-reports' has it"),
         ("waits", "it belongs to 'checker'"),
@@ -89,14 +97,12 @@ mod tests {
         ("orders", "it belongs to 'checker'"),
         ("lists", "it belongs to 'checker'"),
         ("unnoticed", "it only adds a check to 'restart'; the stories have it"),
-        ("load", "nodes start with the configuration on their disks"),
         ("expect", "constraints that are drawn may keep a service down"),
         ("placement", "it belongs to 'expect'"),
         ("oldest", "it lacks the interlock; tests/clusters/releases.rs has it"),
         ("current", "it is the default"),
         ("status", "changes nothing"),
         ("wait", "the prefix 'after' does the same"),
-        ("lies", "no cluster is safe with a fence device that lies"),
     ];
 
     fn drawn_words() -> BTreeSet<String> {

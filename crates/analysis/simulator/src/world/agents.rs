@@ -324,10 +324,10 @@ impl World {
         if run.action == "list" {
             stdout = self.hosts.values().map(|host| host.name.clone() + "\n").collect();
         }
-        if let (Some(target), false, 0, false) =
-            (&run.target, process.timed_out, process.code, self.agents.fence_lies)
-        {
-            if run.agent == STORAGE_SWITCH {
+        if let (Some(target), false, 0) = (&run.target, process.timed_out, process.code) {
+            if self.agents.fence_lies {
+                self.falsely_fenced.extend(matches!(&*run.action, "off" | "reboot").then(|| target.clone()));
+            } else if run.agent == STORAGE_SWITCH {
                 self.ports_switched.push((target.clone(), format!("{} {}", run.device, run.action)));
             } else {
                 self.switch(id, &run.device, &run.action, target);

@@ -24,13 +24,15 @@ pub struct Host {
     /// How often it was started.
     pub runs: u32,
     /// How often it has lost its power.
-    boots: u32,
+    pub(crate) boots: u32,
     pub disk: Disk,
     pub records: Records,
     /// What was kept of the history of the configuration.
     pub changes: cluster::Changes,
     /// What was kept of the last round with quorum; it needs no new place on the disk.
     pub quorum_round: u64,
+    /// The incarnation that has stored that.
+    pub(crate) quorate_run: Option<u32>,
     /// Resources that are really active here.
     pub active: Vec<String>,
     /// Those of them that are promoted.
@@ -82,6 +84,7 @@ impl Host {
             records: Records::default(),
             changes: cluster::Changes::default(),
             quorum_round: 0,
+            quorate_run: None,
             active: Vec::new(),
             promoted: Vec::new(),
             ended_by_itself: BTreeSet::new(),
@@ -264,6 +267,7 @@ impl World {
         host.processes.clear();
         host.records = Records::default();
         (host.is_unfinished, host.watchdog) = (false, None);
+        self.falsely_fenced.remove(name);
         self.note(name, "power off");
         if self.losses_noticed_after == 0 {
             self.notice_loss(name);

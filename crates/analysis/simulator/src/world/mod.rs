@@ -103,6 +103,8 @@ pub struct World {
     pub replies: BTreeMap<RequestId, Reply>,
     /// What storage switches did, in order: the target, and `DEVICE ACTION`.
     pub ports_switched: Vec<(String, String)>,
+    /// The hosts that a device has only claimed to take down, and that have had power ever since.
+    pub(crate) falsely_fenced: BTreeSet<String>,
     /// Alert agents that nodes had run.
     pub alerts: Vec<(NodeId, AlertRun)>,
     /// What must never happen, and did.
@@ -154,6 +156,7 @@ impl World {
             next_release: BTreeSet::new(),
             oldest_release: BTreeSet::new(),
             ports_switched: Vec::new(),
+            falsely_fenced: BTreeSet::new(),
             recorded: None,
             digest: None,
             calls: None,
@@ -449,6 +452,7 @@ impl World {
                     }
                 }
                 invariants::transitions::on_message(self, id, &message.body);
+                invariants::causes::on_message(self, &message.body);
                 self.bus.broadcast(&message, self.time, &mut self.random);
             }
             Output::Run(operation) if self.resume(id, &operation) => {}
@@ -472,7 +476,7 @@ impl World {
             }
             Output::KeepQuorumRound(number) => {
                 if let Some(host) = self.hosts.get_mut(&id) {
-                    host.quorum_round = number;
+                    (host.quorum_round, host.quorate_run) = (number, Some(host.runs));
                 }
             }
             Output::KeepChanges(changes) => {

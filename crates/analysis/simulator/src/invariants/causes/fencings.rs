@@ -9,7 +9,7 @@ use cib::config::Constraint;
 use cib::options::NoQuorumPolicy;
 use cib::rule::RuleInput;
 use cib::{Cib, base_name};
-use cluster::{EventKind, FenceRecord, FenceState, NodeId};
+use cluster::{EventKind, ExecutionStatus, FenceRecord, FenceState, NodeId};
 use scheduler::model::{Model, Resource};
 
 use crate::invariants::copies::{pairs, primitives};
@@ -28,6 +28,9 @@ pub(in crate::invariants) struct Accounts {
     /// All members report a fencing; these have been judged, and these have succeeded.
     started: BTreeSet<String>,
     done: BTreeSet<String>,
+    /// Those whose targets had a fault when the DC sent them. If another result answers that fault before they are delivered,
+    /// they have to be withdrawn; until then, this has the violation.
+    crossed: BTreeMap<String, Option<String>>,
     /// The incarnations that have been members.
     joined: BTreeSet<(NodeId, u32)>,
     /// From the start of the cluster until it is idle with quorum.
@@ -57,6 +60,12 @@ struct Account {
     former_end: Option<End>,
     /// Of a remote node: the cluster node that connected last.
     holder: Option<String>,
+    /// Those to which that may be handing the connection over.
+    next_holders: Vec<String>,
+    /// Its pending fencing will not count if it only cuts off storage: an unfencing may have undone it.
+    is_overtaken: bool,
+    /// The ids of its pending fencings.
+    pending: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -66,6 +75,9 @@ struct End {
     run: u32,
     /// The incarnations of daemons that can have heard of it.
     witnesses: BTreeSet<(NodeId, u32)>,
+    /// Its witnesses have not had quorum, or have missed a round with it as the host has. So they cannot rule out that the host
+    /// has been in a later one.
+    is_behind: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,7 +94,14 @@ enum How {
 impl End {
     fn new(how: How, world: &World, host: &str, witnesses: impl IntoIterator<Item = NodeId>) -> End {
         let run = world.hosts.get(&world.id(host)).map_or(0, |host| host.runs);
-        End { how, run, witnesses: witnesses.into_iter().map(|id| incarnation(world, id)).collect() }
+        let witnesses = BTreeSet::from_iter(witnesses.into_iter().map(|id| incarnation(world, id)));
+        let last_round = world.hosts.values().map(|it| it.quorum_round).max();
+        let involved = witnesses.iter().map(|(id, _)| *id).chain([world.id(host)]);
+        let has_missed =
+            involved.filter_map(|id| Some(world.hosts.get(&id)?.quorum_round)).max() < last_round;
+        let is_behind =
+            has_missed || !witnesses.iter().any(|(id, run)| world.hosts[id].quorate_run == Some(*run));
+        End { how, run, witnesses, is_behind }
     }
 
     fn of_leave(world: &World, host: &str, witnesses: Vec<NodeId>) -> End {
@@ -166,12 +185,19 @@ impl Accounts {
         for (name, host) in &world.remotes {
             let account = self.of(name);
             // its connection may have nowhere else to go
-            let is_orphaned = account.holder.as_ref().is_some_and(|holder| gone.contains(&holder));
+            let is_orphaned = account.holder.iter().chain(&account.next_holders).any(|it| gone.contains(&it));
             account.has_fault |= account.end.is_none() && (is_orphaned || host.cut || !host.has_daemon());
         }
     }
 
     pub(super) fn learn(&mut self, world: &World, id: NodeId, event: &EventKind) -> Option<String> {
+        match event {
+            EventKind::FenceStarted(record) if record.takes_down() && !self.done.contains(&record.id) => {
+                self.of(&record.target).pending.insert(record.id.clone());
+            }
+            EventKind::FenceDone(record) => _ = self.of(&record.target).pending.remove(&record.id),
+            _ => {}
+        }
         match event {
             EventKind::View { .. } if self.startup == Some(Startup::Fencing) => {
                 self.startup = Some(Startup::MembershipChanged);
@@ -197,6 +223,10 @@ impl Accounts {
                     let account = self.of(&world.hosts[&id].name);
                     (account.end, account.former_end) = (None, None);
                 }
+                for member in members {
+                    let account = self.of(member);
+                    account.is_overtaken |= !account.pending.is_empty();
+                }
                 let members = || members.iter().map(|name| incarnation(world, world.id(name)));
                 // these start a cluster of their own, whatever runs behind a split
                 if members().all(|it| !self.joined.contains(&it)) {
@@ -209,7 +239,14 @@ impl Accounts {
                     }
                 }
             }
-            EventKind::ActionStarted { operation, resource: Some(resource), .. } => {
+            EventKind::ActionStarted { operation, resource: Some(resource), node, .. } => {
+                if world.remotes.contains_key(resource) && operation == "migrate_to" {
+                    let others =
+                        daemons(world).map(|it| it.name.clone()).filter(|it| Some(it) != node.as_ref());
+                    self.of(resource).next_holders = others.collect();
+                } else if world.remotes.contains_key(resource) && operation == "migrate_from" {
+                    self.of(resource).next_holders = Vec::from_iter(node.clone());
+                }
                 self.has_migration |= operation == "migrate_to" && !world.remotes.contains_key(resource);
             }
             EventKind::OperationDone { node, resource, action, failed, .. } => {
@@ -225,7 +262,17 @@ impl Accounts {
                     self.startup = Some(Startup::Fencing);
                 }
                 self.look_for_faults(world);
-                return self.started.insert(record.id.clone()).then(|| self.judge(world, id, record))?;
+                let violation =
+                    self.started.insert(record.id.clone()).then(|| self.judge(world, id, record))??;
+                let Some(crossed) = self.crossed.get_mut(&record.id) else { return Some(violation) };
+                *crossed = Some(violation);
+            }
+            EventKind::FenceDone(record) if self.crossed.get(&record.id).is_some_and(Option::is_some) => {
+                let is_withdrawn = record.state == FenceState::Failed
+                    && record.status == ExecutionStatus::Cancelled.number();
+                // one that ends with its owner has used no device either
+                let is_unused = record.state == FenceState::Failed && record.devices.is_empty();
+                return self.crossed.remove(&record.id)?.filter(|_| !is_withdrawn && !is_unused);
             }
             EventKind::FenceDone(record) if record.takes_down() && record.state == FenceState::Done => {
                 self.note_success(world, id, record);
@@ -238,6 +285,13 @@ impl Accounts {
         None
     }
 
+    pub(super) fn note_announcement(&mut self, world: &World, record: &FenceRecord) {
+        self.look_for_faults(world);
+        if self.of(&record.target).has_fault {
+            self.crossed.entry(record.id.clone()).or_default();
+        }
+    }
+
     /// A result of the connection to `remote` on the cluster node `node`, as the daemon `id` reports it.
     fn note_connection(
         &mut self,
@@ -248,6 +302,7 @@ impl Accounts {
         failed: bool,
     ) {
         let account = self.of(remote);
+        account.next_holders.retain(|_| !matches!(action, "start" | "migrate_from"));
         match action {
             _ if failed => account.has_fault = true,
             "start" | "migrate_from" => (account.end, account.holder) = (None, Some(node.to_owned())),
@@ -261,11 +316,16 @@ impl Accounts {
     }
 
     /// Without a majority, an absent host may have done the same, so its storage fencing has to be repeated.
+    /// If these members have quorum all the same, that holds for a host that has left too.
     fn note_unfencing(&mut self, world: &World, id: NodeId) {
         let is_near = |host: &&Host| host.node.is_some() && world.bus.part(host.id) == world.bus.part(id);
         if world.hosts.values().filter(is_near).count() * 2 <= world.hosts.len() {
-            let cut_off = world.hosts.values().filter(|it| !is_near(it) && world.lacks_storage(&it.name));
-            cut_off.for_each(|it| self.of(&it.name).has_fault = true);
+            let has_quorum = world.hosts[&id].without_quorum_since.is_none();
+            for host in world.hosts.values().filter(|it| !is_near(it)) {
+                let account = self.of(&host.name);
+                account.has_fault |= world.lacks_storage(&host.name) || has_quorum && account.end.is_some();
+                account.is_overtaken |= !account.pending.is_empty();
+            }
         }
     }
 
@@ -279,7 +339,8 @@ impl Accounts {
         if is_news && is_current {
             let how =
                 if record.executor.as_deref() == Some("a human") { How::Confirmed } else { How::Fenced };
-            (account.has_fault, account.end) = (false, Some(End::new(how, world, &record.target, [id])));
+            let is_undone = std::mem::take(&mut account.is_overtaken) && world.lacks_storage(&record.target);
+            (account.has_fault, account.end) = (is_undone, Some(End::new(how, world, &record.target, [id])));
         } else if let Some(end) = &mut account.end {
             end.witnesses.insert(incarnation(world, id));
         }
@@ -297,7 +358,7 @@ impl Accounts {
         let is_repeat_allowed = self.has_migration
             || self.startup == Some(Startup::MembershipChanged)
             || self.startup.is_some() && allows_migration(&cib);
-        let is_unknown = |end: &End| !end.witnesses.contains(&incarnation(world, requester));
+        let is_unknown = |end: &End| end.is_behind || !end.witnesses.contains(&incarnation(world, requester));
         let account = self.of(target);
         let problem = match &account.end {
             _ if account.has_fault => return None,
@@ -322,7 +383,9 @@ impl Accounts {
         }
         (self.startup, self.has_migration, self.was_ticket_lost) = (None, false, false);
         for node in model.nodes.values().filter(|node| node.online) {
-            self.of(&node.name).has_fault = false;
+            let account = self.of(&node.name);
+            (account.has_fault, account.is_overtaken) = (false, false);
+            account.next_holders.clear();
         }
     }
 }
@@ -344,7 +407,7 @@ fn allows_migration(cib: &Cib) -> bool {
 }
 
 /// One that was never granted counts too.
-fn has_lost_ticket(cib: &Cib) -> bool {
+pub(crate) fn has_lost_ticket(cib: &Cib) -> bool {
     let is_held = |id| cib.status.tickets.iter().any(|it| Some(&*it.id) == id && it.granted && !it.standby);
     cib.configuration.constraints.iter().any(|constraint| {
         matches!(constraint, Constraint::Ticket(it) if it.loss_policy.as_deref() == Some("fence") && !is_held(it.ticket.as_deref()))

@@ -1,11 +1,13 @@
-//! Every fencing and every stop needs a cause: a fault that really happened, or a request.
+//! Every fencing and every stop needs a cause: a fault that really happened, or a request. A failed stop needs a fencing.
 
+mod failed_stops;
 mod fencings;
 mod stops;
 
-use cluster::{AgentRun, Event, NodeId};
+use cluster::{AgentRun, Body, Event, NodeId};
 
 pub use fencings::FENCING;
+pub(crate) use fencings::has_lost_ticket;
 pub use stops::STOP;
 
 use crate::world::World;
@@ -14,6 +16,7 @@ use crate::world::World;
 pub struct Causes {
     pub(super) fencings: fencings::Accounts,
     stops: stops::Ledger,
+    failed_stops: failed_stops::FailedStops,
 }
 
 /// An injected bug may stop and fence at will; only the copies are counted then.
@@ -34,8 +37,19 @@ pub(super) fn after_step(world: &mut World) {
 pub(super) fn learn(world: &mut World, id: NodeId, event: &Event) {
     update(world, |causes, world| {
         causes.stops.learn(world, id, &event.kind);
+        causes.failed_stops.learn(world, id, &event.kind);
         causes.fencings.learn(world, id, &event.kind)
     });
+}
+
+/// A node sends a message.
+pub(crate) fn on_message(world: &mut World, body: &Body) {
+    if let Body::FenceStarted { record, .. } = body {
+        update(world, |causes, world| {
+            causes.fencings.note_announcement(world, record);
+            None
+        });
+    }
 }
 
 /// An agent begins on a host of any kind.
@@ -53,6 +67,6 @@ pub(super) fn when_idle(world: &mut World) {
         if !is_held {
             causes.stops.close();
         }
-        None
+        causes.failed_stops.unanswered(world, &model)
     });
 }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cluster::{AgentRun, EventKind, NodeId};
 use xml::Document;
 
-use crate::invariants::plan;
+use crate::invariants::{inherited, plan};
 use crate::world::World;
 
 /// How each violation of this invariant begins.
@@ -120,6 +120,12 @@ impl Ledger {
             }
             _ => return None,
         };
+        let cib = world.quorate_node().map(cluster::Node::cib);
+        if cib.is_some_and(|cib| {
+            inherited::excused(&plan(world, &cib).model).contains(cib::base_name(resource))
+        }) {
+            return None;
+        }
         let action = if action == "start" { "restart" } else { action };
         Some(format!("{STOP}, {problem}: {action} of {resource} on {host}"))
     }

@@ -34,6 +34,8 @@ struct Place {
 struct Instance {
     /// Its start or promotion is in flight.
     is_pending: bool,
+    /// A person has started it, and no monitor has found it yet.
+    is_unseen: bool,
     waiver: Option<Waiver>,
     witnesses: Witnesses,
 }
@@ -162,7 +164,7 @@ pub(crate) fn started_by_hand(world: &mut World, resource: &str, host: &str) {
     copies.add(
         resource,
         host,
-        Instance { waiver: Waiver::by_hand(world, resource, host), ..Instance::default() },
+        Instance { is_unseen: true, waiver: Waiver::by_hand(world, resource, host), ..Instance::default() },
     );
     world.watch.copies = Some(copies);
 }
@@ -182,10 +184,10 @@ pub(super) fn learn(world: &mut World, id: NodeId, event: &Event) {
     let Some(copies) = &mut world.watch.copies else { return };
     match (&event.kind, &world.hosts[&id].node) {
         // "not running" is about the time before a start by hand
-        (EventKind::OperationDone { node, resource, action, exit_code, .. }, _)
+        (EventKind::OperationDone { node, resource, action, exit_code, failed, .. }, _)
             if action == "monitor" && *exit_code != 7 =>
         {
-            copies.note_monitor(resource, node);
+            copies.note_monitor(resource, node, *failed);
         }
         (EventKind::Joined { dc, .. }, Some(node)) if *dc == world.hosts[&id].name => {
             copies.policy.add(&node.cib(), now)

@@ -24,6 +24,8 @@ pub(super) enum Waiver {
     RemoteWithoutDevice,
     /// Fencing has cut the host off from its storage, and left its processes running.
     StorageFenced,
+    /// A device has only claimed to fence this absent host, and no running daemon has heard it object.
+    FalselyFenced,
     /// The copy is in a guest whose launcher has a waiver.
     Launcher,
     /// `resource-discovery` or `enable-startup-probes=false`: an unknown copy, until a monitor finds it.
@@ -34,7 +36,9 @@ pub(super) enum Waiver {
     StartedByHand,
     /// A person started the copy on a node in maintenance; until a monitor finds it, or that maintenance has ended.
     NodeInMaintenance,
-    /// A monitor has found a copy with one of the last four waivers, and the cluster has yet to react.
+    /// A person started the copy in maintenance, and a probe of it has failed; until a monitor finds it.
+    ProbeFailed,
+    /// A monitor has found a copy with one of the last five waivers, and the cluster has yet to react.
     JustFound,
 }
 
@@ -42,7 +46,11 @@ impl Waiver {
     fn lasts_until_found(self) -> bool {
         matches!(
             self,
-            Waiver::NotProbed | Waiver::Deleted | Waiver::StartedByHand | Waiver::NodeInMaintenance
+            Waiver::NotProbed
+                | Waiver::Deleted
+                | Waiver::StartedByHand
+                | Waiver::NodeInMaintenance
+                | Waiver::ProbeFailed
         )
     }
 
@@ -117,6 +125,17 @@ fn is_absent(world: &World, host: &str) -> bool {
         || !executors(world, host).into_iter().any(is_in_contact)
 }
 
+/// Whether each running daemon knows that the host has survived its last fencing.
+fn has_objected(world: &World, host: &str) -> bool {
+    members(world).filter(|it| it.name != host).filter_map(|it| it.node.as_ref()).all(|node| {
+        node.status()
+            .fencing
+            .iter()
+            .rfind(|it| it.target == host && it.takes_down())
+            .is_some_and(|it| it.survived)
+    })
+}
+
 impl Copies {
     pub(super) fn update_waivers(&mut self, world: &World) {
         let is_idle = world.is_settled();
@@ -163,6 +182,10 @@ impl Copies {
             (Waiver::StartupFencingOff, policy.startup_fencing_off && is_unknown() && is_absent),
             (Waiver::RemoteWithoutDevice, policy.without_device.contains(host) && is_unknown() && is_absent),
             (Waiver::StorageFenced, world.lacks_storage(host)),
+            (
+                Waiver::FalselyFenced,
+                world.falsely_fenced.contains(host) && is_absent && !has_objected(world, host),
+            ),
             (Waiver::Launcher, launcher.is_some_and(|launcher| waived.contains(launcher))),
         ];
         conditions.into_iter().find(|(_, holds)| *holds).map(|(waiver, _)| waiver)
@@ -184,19 +207,30 @@ impl Copies {
                 Waiver::NotProbed => policy.is_probed(resource, host),
                 Waiver::NodeInMaintenance => !is_in_maintenance(host),
                 Waiver::StorageFenced
+                | Waiver::FalselyFenced
                 | Waiver::Launcher
                 | Waiver::Deleted
                 | Waiver::StartedByHand
+                | Waiver::ProbeFailed
                 | Waiver::JustFound => false,
             });
         }
         self.update_waivers(world);
     }
 
-    pub(super) fn note_monitor(&mut self, resource: &str, host: &str) {
+    /// The monitor has not reported "not running".
+    pub(super) fn note_monitor(&mut self, resource: &str, host: &str, has_failed: bool) {
         let here = self.instances.iter_mut().filter(|(at, _)| at.resource == resource && at.host == host);
-        for (_, instance) in here.filter(|(_, it)| it.waiver.is_some_and(Waiver::lasts_until_found)) {
-            instance.waiver = Some(Waiver::JustFound);
+        for (_, instance) in here {
+            if has_failed
+                && instance.is_unseen
+                && matches!(instance.waiver, None | Some(Waiver::ProbeFailed | Waiver::NodeInMaintenance))
+            {
+                instance.waiver = Some(Waiver::ProbeFailed);
+            } else if instance.waiver.is_some_and(Waiver::lasts_until_found) {
+                instance.waiver = Some(Waiver::JustFound);
+            }
+            instance.is_unseen &= has_failed;
         }
     }
 }

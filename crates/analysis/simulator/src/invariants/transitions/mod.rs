@@ -56,6 +56,10 @@ pub(crate) fn on_message(world: &mut World, id: NodeId, body: &Body) {
 pub(super) fn learn(world: &mut World, id: NodeId, event: &Event) {
     update(world, |all, world| {
         all.presence.learn(world, Daemon::on(world, id), &event.kind);
+        // the repetition of an older monitor is not the first run of one whose order the round has discarded
+        if let EventKind::Joined { .. } = &event.kind {
+            all.pending.retain(|it| it.executor.id != id || it.job.interval == 0 || it.has_begun);
+        }
         // these cancel the recurring monitors of what they name
         if let EventKind::Requested { request, .. } = &event.kind
             && ["refresh of", "cleanup of"].iter().any(|it| request.starts_with(it))
@@ -74,7 +78,7 @@ pub(crate) fn before_agent(world: &mut World, host: &str, run: &AgentRun) {
 pub(super) fn when_idle(world: &mut World) {
     update(world, |all, world| {
         all.transitions.clear();
-        all.notifications.close(world, &all.presence, |_| true)
+        all.notifications.close_all(world, &all.presence)
     });
 }
 

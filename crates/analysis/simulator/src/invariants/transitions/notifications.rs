@@ -10,6 +10,7 @@ use cib::base_name;
 use cluster::Op;
 use cluster::executor::Job;
 use scheduler::model::PlanOptions;
+use transition::Action;
 
 use super::operation::Operation;
 use super::presence::Presence;
@@ -21,6 +22,8 @@ type Instance<'a> = (&'a str, &'a str);
 #[derive(Clone, Debug, Default)]
 pub(super) struct Notifications {
     rounds: Vec<Round>,
+    /// The probes and `pre-` notifications that were dispatched.
+    preparations: Vec<Operation>,
 }
 
 /// The actions of one kind in one clone and transition, with their notifications. It is never empty.
@@ -43,6 +46,10 @@ fn change(job: &Job) -> Option<&str> {
         }
         _ => None,
     }
+}
+
+fn is_preparation(action: &str, interval: u64, moment: Option<&str>) -> bool {
+    matches!((action, interval, moment), ("monitor", 0, _) | ("notify", _, Some("pre")))
 }
 
 /// The instances in a pair of variables, such as `notify_start_resource` and `notify_start_uname`.
@@ -109,13 +116,34 @@ impl Round {
         })
     }
 
-    /// Whether the scheduler would probe the resource first.
-    fn has_probes(&self) -> bool {
+    /// Whether the `post-` notifications wait for a probe or a `pre-` notification that an abort has kept from being dispatched.
+    fn was_cut_short(&self, dispatched: &[Operation]) -> bool {
         let Operation { transition, job, .. } = self.first();
-        let plan = scheduler::plan(&transition.cib, transition.now.local().into(), PlanOptions::default());
-        plan.graph.actions().any(|action| {
-            (&*action.operation, action.interval()) == ("monitor", 0)
-                && action.primitive.as_ref().is_some_and(|it| base_name(&it.id) == base_name(&job.resource))
+        let graph =
+            scheduler::plan(&transition.cib, transition.now.local().into(), PlanOptions::default()).graph;
+        let meta = |action: &Action, name| action.meta(name).map(ToString::to_string);
+        let is_skipped = |action: &Action| {
+            let Some((node, primitive)) = action.node.as_ref().zip(action.primitive.as_ref()) else {
+                return false;
+            };
+            let is_same = |it: &Operation| {
+                it.transition == *transition
+                    && (&*it.job.on_node, &*it.job.resource, it.action())
+                        == (&*node.name, &*primitive.id, &*action.operation)
+                    && it.job.meta("notify_operation") == meta(action, "notify_operation").as_deref()
+            };
+            is_preparation(
+                &action.operation,
+                action.interval().into(),
+                meta(action, "notify_type").as_deref(),
+            ) && !dispatched.iter().any(is_same)
+        };
+        let held = graph.with_followers(is_skipped);
+        graph.actions().any(|it| {
+            held.contains(&it.id)
+                && (meta(it, "notify_type").as_deref(), meta(it, "notify_operation").as_deref())
+                    == (Some("post"), change(job))
+                && it.primitive.as_ref().is_some_and(|it| transition.top_of(&it.id) == self.first().top())
         })
     }
 
@@ -141,14 +169,13 @@ impl Round {
         let first = self.first();
         let (transition, change) = (&first.transition, change(&first.job).unwrap_or_default());
         let actions = || self.0.iter().filter(|step| step.operation.job.operation != Op::Notify);
-        // an abort can hold back an implied action through a missing `pre-` or probe, or through the action of another resource
+        // an abort can hold back an implied action through a discarded `pre-`, or through the action of another resource
         let is_released = || {
             actions().next().is_some()
                 || !transition.relations().any(|pair| pair.contains(&first.top()))
                     && self
                         .uninformed(world, presence, "pre", |it| it.was_attempted(world, presence))
                         .is_none()
-                    && !self.has_probes()
         };
         let is_over = |instance: &Instance<'_>| {
             actions().any(|step| step.is_for(None, *instance) && step.was_attempted(world, presence))
@@ -166,11 +193,14 @@ impl Round {
             && (!is_group || actions().all(|step| step.result == Some(true)))
     }
 
-    fn missing_post(&self, world: &World, presence: &Presence) -> Option<String> {
+    fn missing_post(&self, world: &World, presence: &Presence, dispatched: &[Operation]) -> Option<String> {
         if !self.owes_post(world, presence) {
             return None;
         }
         let problem = self.uninformed(world, presence, "post", |it| it.was_attempted(world, presence))?;
+        if self.was_cut_short(dispatched) {
+            return None;
+        }
         Some(format!(
             "a post- notification is missing: {problem} in transition {}",
             self.first().transition.number
@@ -186,6 +216,9 @@ impl Notifications {
 
     /// A clone's notifications are due before its DC begins another change in it.
     pub fn dispatch(&mut self, world: &World, presence: &Presence, new: &Operation) -> Option<String> {
+        if is_preparation(new.action(), new.job.interval, new.job.meta("notify_type")) {
+            self.preparations.push(new.clone());
+        }
         change(&new.job)?;
         // `notify=true` has no effect outside a clone
         new.job.meta("notify_active_resource")?;
@@ -234,13 +267,20 @@ impl Notifications {
     }
 
     /// Checks and forgets the rounds whose first operation is `over`.
-    pub fn close(
+    fn close(
         &mut self,
         world: &World,
         presence: &Presence,
         over: impl Fn(&Operation) -> bool,
     ) -> Option<String> {
         let closed: Vec<Round> = self.rounds.extract_if(.., |round| over(round.first())).collect();
-        closed.iter().find_map(|round| round.missing_post(world, presence))
+        closed.iter().find_map(|round| round.missing_post(world, presence, &self.preparations))
+    }
+
+    /// The cluster is idle.
+    pub fn close_all(&mut self, world: &World, presence: &Presence) -> Option<String> {
+        let violation = self.close(world, presence, |_| true);
+        self.preparations.clear();
+        violation
     }
 }

@@ -5,7 +5,7 @@ use cib::value::is_true;
 
 use super::operation::Operation;
 use super::transition::Transition;
-use crate::invariants::copies::pairs;
+use crate::invariants::copies::{pairs, primitives};
 
 /// `beside`: the operations that are running as `new` begins.
 pub(super) fn broken_by(new: &Operation, beside: &[&Operation]) -> Option<String> {
@@ -34,10 +34,19 @@ fn are_ordered(transition: &Transition, one: &Operation, other: &Operation) -> b
     // each transition renumbers anonymous instances
     let is_same_instance =
         one.transition == other.transition && one.job.meta("clone") == other.job.meta("clone");
+    // as in Pacemaker, the order is between the ends of the instances, and a disabled member keeps a group from getting there
+    let has_disabled_member = || {
+        let all = primitives(&transition.cib.configuration).into_iter();
+        let mut members = all.filter(|(_, lineage)| {
+            lineage.len() > 2 && lineage.last().is_some_and(|it| *it.id == *one.top())
+        });
+        members.any(|(_, lineage)| pairs(&lineage[0].meta).any(|it| it == ("target-role", "Stopped")))
+    };
     matches!((one.action(), other.action()), ("start", "start") | ("stop", "stop"))
         && one.top() == other.top()
         && !is_same_instance
         && top(transition, one).is_some_and(is_ordered)
+        && !(one.action() == "start" && has_disabled_member())
 }
 
 /// The lists of resources and actions that an order keeps apart.
