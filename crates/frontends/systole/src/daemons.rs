@@ -105,6 +105,7 @@ fn pacemakerd(words: &[String]) -> ExitCode {
             println!(" Supporting v3.16.1: cibsecrets corosync-ge-2 lha monotonic nagios remote systemd");
         }
         Some("--help" | "-?" | "-h") => print!("{}", describe_pacemakerd().render_help()),
+        Some(node::FINISH_STOP) => return node::run(node::Arguments::finishing_stop()),
         Some(other) => {
             eprintln!("pacemakerd: unknown option {other:?}; 'pacemakerd --help' lists the options");
             return ExitCode::from(exit::USAGE);

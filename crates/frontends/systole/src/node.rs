@@ -26,6 +26,19 @@ pub struct Arguments {
     /// Process id of the supervisor that started this daemon
     #[arg(long, hide = true)]
     supervisor: Option<u32>,
+    /// For the unit: complete a stop during which the supervisor has died
+    #[arg(long, hide = true, conflicts_with_all = ["bus", "unsupervised", "supervisor"])]
+    finish_stop: bool,
+}
+
+/// The option for [`Arguments::finishing_stop`].
+pub const FINISH_STOP: &str = "--finish-stop";
+
+impl Arguments {
+    /// Those of a supervisor that only completes a stop.
+    pub fn finishing_stop() -> Arguments {
+        Arguments { finish_stop: true, ..Arguments::default() }
+    }
 }
 
 /// Runs until the node ends; by default under a supervisor that starts it again.
@@ -36,8 +49,9 @@ pub fn run(arguments: Arguments) -> ExitCode {
         return ExitCode::from(100);
     }
     let paths = arguments.state_dir.as_deref().map_or_else(platform::Paths::system, platform::Paths::below);
-    let given =
-        std::env::args().skip(1).filter(|word| !word.starts_with("--supervisor=") && word != "daemon");
+    let given = std::env::args()
+        .skip(1)
+        .filter(|word| !word.starts_with("--supervisor=") && word != "daemon" && word != FINISH_STOP);
     // called as `pacemakerd` there is no such word, and the daemon proper is started as `systole`
     let given = ["daemon".to_owned()].into_iter().chain(given).collect();
     match arguments.supervisor {
@@ -45,7 +59,10 @@ pub fn run(arguments: Arguments) -> ExitCode {
         None if arguments.bus.is_none() && !arguments.unsupervised => {
             let is_set = |name| cib::value::is_true(daemon::host_setting(name).as_deref());
             let fail_fast = is_set("fail_fast").then_some(daemon::PanicAction::Host);
-            return daemon_ended(daemon::Supervision { paths, arguments: given, fail_fast }.run());
+            let finishes_stop = arguments.finish_stop;
+            return daemon_ended(
+                daemon::Supervision { paths, arguments: given, fail_fast, finishes_stop }.run(),
+            );
         }
         None => {}
     }

@@ -8,7 +8,8 @@
 //! After an upgrade, SIGUSR2 makes the supervisor execute the new program, which then replaces the daemon. The process id
 //! stays, so systemd sees neither a failure nor a restart.
 //!
-//! A request to stop outlives the daemon: if that ends without having left the cluster, a successor joins and leaves.
+//! A request to stop outlives the daemon: if that ends without having left the cluster, a successor joins and leaves. It outlives the
+//! supervisor too: systemd restarts nothing during a stop, so the unit then runs one with [`Supervision::finishes_stop`].
 //!
 //! The supervisor writes only to `/run`, and logs through a queue, so that no disk holds it up:
 //!
@@ -48,6 +49,9 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 /// How long a request to stop waits for a restarted daemon to connect to Corosync.
 const CONNECTING: Duration = Duration::from_secs(5);
 
+/// The time for a daemon to answer a request to leave.
+const ANSWER_TIME: Duration = Duration::from_secs(1);
+
 /// So many daemons are started to complete a request to stop.
 const MOST_STARTS_TO_LEAVE: u32 = 3;
 
@@ -79,6 +83,8 @@ pub struct Supervision {
     pub arguments: Vec<String>,
     /// `PCMK_fail_fast`: a daemon that dies is not started again, and its host is brought down (rule 4.38.2).
     pub fail_fast: Option<PanicAction>,
+    /// The node is to stop, and an earlier supervisor has died before it had left (rule 4.34.7).
+    pub finishes_stop: bool,
 }
 
 impl Supervision {
@@ -95,7 +101,7 @@ impl Supervision {
         crate::directories::restrict_umask();
         crate::directories::create(&self.paths.runtime, platform::Access::OPEN).map_err(self.fail(""))?;
         let _locks = self.lock()?;
-        let signals = Signals::start().map_err(self.fail("signals"))?;
+        let signals = Signals::start(self.finishes_stop).map_err(self.fail("signals"))?;
         // starts the log's thread while there are process ids
         logging::flush();
         let code = self.supervise(&signals);
@@ -108,6 +114,12 @@ impl Supervision {
         let old = std::env::var(OLD_DAEMON).ok().and_then(|pid| pid.parse().ok());
         let mut found = Daemon::find(&self.paths, old);
         found.iter().for_each(|daemon| upgrade::release(&self.paths, daemon));
+        if self.finishes_stop {
+            if found.is_none() && !checkpoint::is_unfinished(&self.paths.running) {
+                return 0;
+            }
+            stderr_line("systole daemon: the supervisor has died during a stop: finishing the stop");
+        }
         let mut upgrade = old.map(|pid| Upgrade::begin(&self.paths, pid));
         let (mut pause, mut starts_to_leave) = (Duration::ZERO, 0);
         loop {
@@ -119,10 +131,11 @@ impl Supervision {
                     && !signals.is_escalated()
             };
             let begun = Instant::now();
+            let may_be_leaving = self.finishes_stop && found.is_some();
             let problem = match found.take().map_or_else(|| self.start(signals.asked()), Ok) {
                 Ok(daemon) => {
-                    signals.forward_to(daemon.process.pid(), is_successor);
-                    let cause = self.watch(&daemon, upgrade.take(), signals);
+                    signals.forward_to(daemon.process.pid(), is_successor || may_be_leaving);
+                    let cause = self.watch(&daemon, upgrade.take(), signals, may_be_leaving);
                     signals.forward_to(None, false);
                     let ended = daemon.status();
                     let is_replaced = cause == Cause::Upgrade || ended.code() == Some(handover::EXIT_CODE);
@@ -194,11 +207,18 @@ impl Supervision {
         Ok(Daemon::started(daemon.id(), &self.paths))
     }
 
-    /// Until the daemon has ended, or has been killed because it hung (rule 4.38.4).
-    fn watch(&self, daemon: &Daemon, mut upgrade: Option<Upgrade<'_>>, signals: &Signals) -> Cause {
+    /// Until the daemon has ended, or has been killed because it hung (rule 4.38.4). `may_be_leaving`: it may have had a SIGTERM
+    /// already, and a second one would end it with its resources running.
+    fn watch(
+        &self,
+        daemon: &Daemon,
+        mut upgrade: Option<Upgrade<'_>>,
+        signals: &Signals,
+        may_be_leaving: bool,
+    ) -> Cause {
         let mut pulse = Pulse::of(daemon.process.identity.pid, &daemon.directory);
         let (mut pause, mut cause) = (Duration::ZERO, Cause::Other);
-        let (begun, mut has_connected) = (Instant::now(), false);
+        let (begun, mut has_connected, mut has_agreed) = (Instant::now(), false, false);
         while !daemon.process.has_ended(pause) {
             match upgrade.as_mut().filter(|_| !signals.asked()).map(|it| it.advance(daemon)) {
                 Some(Progress::Waiting) => {}
@@ -214,7 +234,9 @@ impl Supervision {
                 mark_supervised(&self.paths);
                 has_connected = true;
             }
-            if pulse.has_answered() {
+            if pulse.has_answered() && may_be_leaving {
+                has_agreed = has_agreed || ask_to_leave(&self.paths).is_ok();
+            } else if pulse.has_answered() {
                 signals.release();
             } else if !has_connected && begun.elapsed() > CONNECTING && signals.asked() && signals.release() {
                 stderr_line(
@@ -226,6 +248,13 @@ impl Supervision {
         }
         cause
     }
+}
+
+/// Unlike a signal, this changes nothing for a daemon that is leaving.
+fn ask_to_leave(paths: &Paths) -> client::Result<api::Done> {
+    let mut client = client::Client::connect_once(&paths.socket)?;
+    client.set_timeout(ANSWER_TIME);
+    client.operate(&api::Operation::Shutdown { now: false })
 }
 
 /// Without the mark, tools fail during a restart instead of waiting.

@@ -185,7 +185,13 @@ fn supervise(state: &str, arguments: &[String]) {
     let dies = vec!["dies".to_owned(), state.to_owned()];
     let arguments = if arguments.is_empty() { dies } else { arguments.to_vec() };
     let fail_fast = std::env::var_os("PCMK_fail_fast").map(|_| PanicAction::Node);
-    let ended = daemon::Supervision { paths: Paths::below(Path::new(state)), arguments, fail_fast }.run();
+    let ended = daemon::Supervision {
+        paths: Paths::below(Path::new(state)),
+        arguments,
+        fail_fast,
+        finishes_stop: false,
+    }
+    .run();
     std::process::exit(ended.unwrap());
 }
 

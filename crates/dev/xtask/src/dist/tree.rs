@@ -199,6 +199,7 @@ impl Tree {
             ("After=corosync.service sbd.service\n", "After=corosync.service\n"),
             ("Type=exec\n", "Type=exec\nEnvironment=PCMK_logfile=/var/log/pacemaker/pacemaker.log\n"),
             ("ExecStart=/usr/bin/systole daemon\n", "ExecStart=/usr/sbin/pacemakerd\n"),
+            ("/usr/bin/systole daemon --finish-stop", "/usr/sbin/pacemakerd --finish-stop"),
         ];
         let unit = changed.iter().try_fold(unit, |unit, (old, new)| match unit.contains(old) {
             true => Ok(unit.replace(old, new)),

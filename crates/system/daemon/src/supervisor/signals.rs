@@ -39,9 +39,11 @@ impl State {
 }
 
 impl Signals {
-    pub fn start() -> io::Result<Signals> {
+    /// `is_asked`: the first request to stop has come already.
+    pub fn start(is_asked: bool) -> io::Result<Signals> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (signals, (ready_in, ready)) = (Signals::default(), std::sync::mpsc::channel());
+        lock(&signals.0).stops = is_asked.into();
         let own = signals.clone();
         std::thread::Builder::new().name("signals".to_owned()).spawn(move || {
             runtime.block_on(async move {
