@@ -36,8 +36,16 @@ impl Hosts {
 
 /// The text of a file, a report's latest CIB, or the running cluster's.
 pub fn read(file: Option<&Path>) -> Result<String, Problem> {
+    read_with_doubts(file).map(|(text, _)| text)
+}
+
+/// The same, and what holds up the recovery of services in the running cluster. A CIB does not show a missing proof, so the
+/// simulated cluster has none.
+pub fn read_with_doubts(file: Option<&Path>) -> Result<(String, Vec<String>), Problem> {
     let Some(path) = file.filter(|it| !commands::past::report::is_report(it)) else {
-        let source = Source::open(file)?;
+        let mut source = Source::open(file)?;
+        let status = source.session().and_then(|session| session.client().ok()?.status().ok());
+        let doubts = status.iter().flat_map(|it| &it.waiting).filter_map(doubt).collect();
         let mut configuration = change::Configuration::new(source.document);
         if source.is_pacemaker {
             commands::pacemaker::turn_off_interlock(&mut configuration);
@@ -45,14 +53,26 @@ pub fn read(file: Option<&Path>) -> Result<String, Problem> {
                 "This cluster runs Pacemaker: nothing that only Systole has is assumed. Its own delays may add a few seconds."
             );
         }
-        return Ok(configuration.document.to_string());
+        return Ok((configuration.document.to_string(), doubts));
     };
     text_file::read(path)
+        .map(|text| (text, Vec::new()))
         .map_err(|error| Problem::new(exit::NO_INPUT, format!("cannot read {}: {error}", path.display())))
 }
 
-/// The cluster of a CIB in its present state.
-pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Start), Problem> {
+fn doubt(wait: &api::Wait) -> Option<String> {
+    (wait.needs_administrator && !wait.resources.is_empty()).then(|| {
+        let advice = Vec::from_iter(wait.remedies.iter().map(|it| &*it.text)).join("; or ");
+        format!(
+            "{} may not recover as simulated: {}. To end that, {advice}",
+            wait.resources.join(", "),
+            wait.text
+        )
+    })
+}
+
+/// The cluster of a CIB in its present state. `doubts`: those of [`read_with_doubts`].
+pub fn begin(cib: &str, doubts: &[String], hosts: &Hosts) -> Result<(Rehearsal, Start), Problem> {
     let invalid = |why| Problem::new(exit::DATA, why);
     let progress = commands::progress::Progress::default();
     progress.show("Loading the current state");
@@ -62,6 +82,7 @@ pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Start), Problem> {
     let quorum = conf.as_ref().map(host::votes::settings);
     let conditions = Conditions { now: clock::now(), noticed_after, fence_time: hosts.fence_time, quorum };
     let (cluster, mut start) = Rehearsal::begin(cib, conditions).map_err(invalid)?;
+    start.doubts.extend_from_slice(doubts);
     start.assumptions.push(format!(
         "Corosync's token is {token} ms: a lost host is noticed after {}",
         duration(noticed_after)
