@@ -16,17 +16,38 @@ use super::words::{Options, Result, pairs};
 /// How long `--wait` without a number waits (rule 5d.1.6).
 const DEFAULT_WAIT: Duration = Duration::from_secs(60 * 60);
 
+/// How long a CIB that shows nothing to do is doubted while the cluster is not idle.
+const UNRECORDED: Duration = Duration::from_secs(2);
+
 /// Waits until the scheduler would change nothing and nothing is in progress; says meanwhile what it waits for.
 pub fn wait_until_settled(session: &mut Session, limit: Option<u64>) -> Result<()> {
-    let limit = limit.map_or(DEFAULT_WAIT, Duration::from_secs);
+    settled_outlook(session, limit.map_or(DEFAULT_WAIT, Duration::from_secs)).map(drop)
+}
+
+/// The same, with the state that it has found settled. A later one may be in the middle of something new.
+fn settled_outlook(session: &mut Session, limit: Duration) -> Result<Outlook> {
+    look_until_settled(limit, || {
+        let is_busy = session.client().is_ok_and(|client| client.status().is_ok_and(|it| !it.settled));
+        Ok((is_busy, Outlook::of(&session.cib()?)?))
+    })
+}
+
+/// `look` tells whether the cluster was busy, and gives its state after that. An action that the DC has sent just before a
+/// change is not in the CIB yet, so the state alone can seem settled too early.
+fn look_until_settled(limit: Duration, mut look: impl FnMut() -> Result<(bool, Outlook)>) -> Result<Outlook> {
     let begun = Instant::now();
-    let mut said = String::new();
+    let (mut said, mut last_seen) = (String::new(), begun);
     loop {
-        let outlook = Outlook::of(&session.cib()?)?;
+        let (is_busy, outlook) = look()?;
         let waiting: Vec<String> = outlook.unsettled().iter().map(ToString::to_string).collect();
         if waiting.is_empty() {
-            return Ok(());
+            if !is_busy || last_seen.elapsed() > UNRECORDED || begun.elapsed() > limit {
+                return Ok(outlook);
+            }
+            commands::clock::pause(Duration::from_millis(10));
+            continue;
         }
+        last_seen = Instant::now();
         if begun.elapsed() > limit {
             return Err(format!("waiting timeout, still to be done: {}", waiting.join(", ")).into());
         }
@@ -276,8 +297,7 @@ pub fn stop_before_delete(session: &mut Session, ids: &[String], force: bool) ->
     session.edit("pcs", |configuration: &mut Configuration| {
         resource::set_enabled(configuration, &running, false, Family::Resource)
     })?;
-    wait_until_settled(session, Some(600))?;
-    let outlook = Outlook::of(&session.cib()?)?;
+    let outlook = settled_outlook(session, Duration::from_secs(600))?;
     let left: Vec<String> = running.into_iter().filter(|id| !outlook.active_on(id).is_empty()).collect();
     if !left.is_empty() && !force {
         let left = left.join(", ");
@@ -320,4 +340,43 @@ pub fn confirm_fenced(session: &mut Session, options: &Options, node: &str) -> R
     println!("Node: {node} confirmed fenced");
     eprintln!("Keep {node} off while any other node is missing and not fenced.");
     Ok(ExitCode::SUCCESS)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A disabled resource whose probe has ended with this code.
+    fn disabled(code: u8) -> Outlook {
+        let text = format!(
+            r#"<cib validate-with="pacemaker-3.9" have-quorum="1" dc-uuid="1"><configuration>
+            <crm_config><cluster_property_set id="p"><nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+            <nodes><node id="1" uname="n1"/></nodes>
+            <resources><primitive id="A" class="ocf" provider="pacemaker" type="Dummy">
+              <meta_attributes id="m"><nvpair id="t" name="target-role" value="Stopped"/></meta_attributes>
+            </primitive></resources><constraints/></configuration>
+            <status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>
+              <lrm_resource id="A" class="ocf" provider="pacemaker" type="Dummy">
+                <lrm_rsc_op id="A_last_0" operation="monitor" interval="0" call-id="1" op-status="0" rc-code="{code}" transition-key="1:1:7:x"/>
+              </lrm_resource>
+            </lrm_resources></lrm></node_state></status></cib>"#
+        );
+        Outlook::of(&xml::Document::parse(&text).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn a_start_that_the_cib_does_not_show_yet_is_waited_for() {
+        let mut looks = [(true, 7), (true, 0), (false, 7), (true, 0)].into_iter();
+        let look = || Ok(looks.next().map(|(is_busy, code)| (is_busy, disabled(code))).unwrap());
+        let outlook = look_until_settled(DEFAULT_WAIT, look).unwrap();
+        assert_eq!((outlook.active_on("A").len(), looks.len()), (0, 1));
+    }
+
+    #[test]
+    fn a_busy_cluster_alone_causes_no_timeout() {
+        for limit in [Duration::ZERO, DEFAULT_WAIT] {
+            assert!(look_until_settled(limit, || Ok((true, disabled(7)))).is_ok());
+        }
+        assert!(look_until_settled(Duration::ZERO, || Ok((false, disabled(0)))).is_err());
+    }
 }
