@@ -216,6 +216,8 @@ pub enum InterlockMessage {
     Unmanaged(crate::planner::Unmanaged),
     /// These hosts are about to leave. Their proofs of what is in maintenance are void.
     Leaving(Vec<interlock::Host>),
+    /// The sender has seen the end of the round.
+    Present,
 }
 
 /// A connection that stands.

@@ -195,6 +195,9 @@ impl fmt::Display for Remedy {
                     "make the agent of {resource} work on {node}, stop the service there, and run '{command}'"
                 )
             }
+            Remedy::EndLoop { attribute, .. } if scheduler::resource_of_attribute(attribute).is_some() => {
+                write!(f, "have the agent keep {attribute} unchanged; until then, '{command}' ends the loop")
+            }
             Remedy::EndLoop { attribute, .. } => write!(
                 f,
                 "have the agent keep {attribute} unchanged, or private ('attrd_updater -p'); until then, '{command}' ends the loop"

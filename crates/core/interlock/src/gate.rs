@@ -239,6 +239,20 @@ impl Gate {
         }
     }
 
+    /// The same for a fencing that switches power, and that `own` has ordered since its round ended. Only a trusted daemon can
+    /// count on it, because the target starts nothing afterwards without that daemon's confirmation.
+    pub fn fencing_ordered_between_rounds(
+        &mut self,
+        id: &str,
+        own: u32,
+        target: &Host,
+        policy: &impl Policy,
+    ) {
+        if self.is_trusted(own) && !target.is_remote() {
+            self.table.fencings.insert(id.to_owned(), self.table.fencing(own, target, policy));
+        }
+    }
+
     fn fencings_with_id(&mut self, id: &str) -> impl Iterator<Item = &mut Fencing> {
         let all = self.table.fencings.iter_mut().chain(self.ends.fencings());
         all.filter(move |(known, _)| *known == id).map(|(_, it)| it)

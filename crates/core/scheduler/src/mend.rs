@@ -32,6 +32,8 @@ pub(crate) struct Amendments {
     unmigrated: BTreeSet<ResourceId>,
     /// Guests without a connection that are reset, because their launchers restart or move anyway.
     reset: BTreeSet<NodeId>,
+    /// Guests in which the interlock's probes are left out, because they would have to come before and after a restart.
+    unprobed: BTreeSet<NodeId>,
     attempts: usize,
 }
 
@@ -54,6 +56,10 @@ impl Amendments {
 
     pub fn forbids_reconnection(&self, guest: NodeId) -> bool {
         self.reset.contains(&guest)
+    }
+
+    pub fn forbids_requested_probes(&self, guest: NodeId) -> bool {
+        self.unprobed.contains(&guest)
     }
 
     fn len(&self) -> usize {
@@ -83,6 +89,11 @@ pub(crate) fn mend(
     let faults = drop_moot_orders(model, graph, &world);
     if !faults.is_empty() {
         let mut amendments = model.book.amendments.clone();
+        let probed = model.book.requested_probes.iter().filter_map(|(probe, _)| model.actions[*probe].node);
+        amendments.unprobed.extend(probed.filter(|node| launcher_starts(model, *node)));
+        if amendments.unprobed != model.book.amendments.unprobed {
+            return Some(amendments);
+        }
         let before = amendments.len();
         if amendments.attempts < MOST_ATTEMPTS {
             faults.iter().for_each(|fault| amend(model, graph, fault, &mut amendments));
@@ -114,12 +125,18 @@ fn half_migrations(model: &Model<'_>, graph: &Graph) -> BTreeSet<ResourceId> {
 
 /// The guests that were to be reconnected, although their launchers stop first. Their resources could not be stopped.
 fn restarted_guests(model: &Model<'_>) -> Vec<NodeId> {
-    let restarts = |launcher: ResourceId| {
+    model
+        .nodes
+        .ids()
+        .filter(|node| state::is_reconnecting(model, *node) && launcher_starts(model, *node))
+        .collect()
+}
+
+fn launcher_starts(model: &Model<'_>, guest: NodeId) -> bool {
+    state::launcher_of_node(model, guest).is_some_and(|launcher| {
         let mut actions = model.resources[launcher].actions.iter().map(|id| &model.actions[*id]);
         actions.any(|it| it.task == Task::Start && !it.optional && !it.pseudo)
-    };
-    let guests = model.nodes.ids().filter(|node| state::is_reconnecting(model, *node));
-    guests.filter(|node| state::launcher_of_node(model, *node).is_some_and(restarts)).collect()
+    })
 }
 
 fn tell_amendments(model: &mut Model<'_>) {

@@ -9,18 +9,44 @@ use cib::value::{Score, ScoreText};
 use scheduler::Dependencies;
 use scheduler::model::{Model, Resource};
 
-use super::is_on_node_in_maintenance;
+use super::{is_on_node_in_maintenance, plan};
+use crate::world::World;
 
 /// By the ids in the configuration.
 pub(super) fn excused(model: &Model<'_>) -> BTreeSet<String> {
     let dependencies = Dependencies::of(model);
     let mut excused = dependencies.dependents(clones_after_bundles(model));
     // its restart is required and blocked, so what is ordered after it restarts in each transition
-    for failed in model.resources.values().filter(|it| it.failed && is_on_node_in_maintenance(model, it)) {
+    for failed in failed_in_maintenance(model) {
         let own = [base_name(&failed.id)];
         excused.extend(&dependencies.dependents(own) - &dependencies.needed(own));
     }
+    // the same for a container that is also found on such a node, and for what runs in it
+    let is_doubled = |it: &&Resource| it.active_on.len() > 1 && is_on_node_in_maintenance(model, it);
+    for (id, doubled) in model.resources.iter().filter(|(_, it)| it.is_primitive() && is_doubled(it)) {
+        if model.resources[model.top_of(id)].is_bundle() {
+            excused.extend(dependencies.dependents([base_name(&doubled.id)]));
+        }
+    }
     excused.into_iter().map(str::to_owned).collect()
+}
+
+fn failed_in_maintenance<'a>(model: &'a Model<'_>) -> impl Iterator<Item = &'a Resource> {
+    model.resources.values().filter(|it| it.failed && is_on_node_in_maintenance(model, it))
+}
+
+/// Whether the cluster reports that it repeats an action of a resource which such a failure restarts. A bundle does that without
+/// end, since each connection brings a new transition.
+pub(crate) fn loops_for_failure_in_maintenance(world: &World) -> bool {
+    let Some(node) = world.quorate_node().filter(|it| !it.is_idle()) else { return false };
+    let problems = node.status().problems;
+    let repeated = Vec::from_iter(problems.iter().filter(|it| it.contains("without lasting effect")));
+    !repeated.is_empty() && {
+        let cib = node.cib();
+        let model = plan(world, &cib).model;
+        failed_in_maintenance(&model).next().is_some()
+            && excused(&model).iter().any(|id| repeated.iter().any(|it| it.starts_with(&format!("{id}_"))))
+    }
 }
 
 /// The interleaved clones that are ordered after a bundle, and not bound to its nodes.

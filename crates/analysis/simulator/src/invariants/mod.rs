@@ -10,7 +10,7 @@ pub mod copies;
 pub mod exclusive;
 mod fencing;
 mod fixed_point;
-mod inherited;
+pub(crate) mod inherited;
 mod order;
 mod overlap;
 mod placement;

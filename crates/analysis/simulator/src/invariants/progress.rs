@@ -4,14 +4,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cib::base_name;
+use cib::fencing::DISTRUSTED;
 use cib::value::Role;
+use cib::{Cib, base_name};
 use cluster::{ExecutionStatus, FenceState, Node, Wait, WaitKind};
 use scheduler::Plan;
 use scheduler::model::{Model, Resource};
 use transition::{Action, Work};
 
-use super::copies::{is_service, primitives};
+use super::copies::{is_service, pairs, primitives};
 use super::recovery::{is_monitored, real_copies};
 use super::{inherited, is_held, plan};
 use crate::world::World;
@@ -131,9 +132,22 @@ fn failed_fencings(world: &World, node: &Node) -> Vec<String> {
     let last: BTreeMap<String, FenceState> =
         records.iter().map(|it| (it.target.to_string(), it.state)).collect();
     let is_confirmed =
-        |host: &str| world.watch.causes.as_ref().is_some_and(|it| it.fencings.is_confirmed(host));
+        |host: &str| world.watch.causes.as_ref().is_some_and(|it| it.fencings.is_confirmed(world, host));
     let failed = last.into_iter().filter(|(host, state)| *state == FenceState::Failed && !is_confirmed(host));
-    failed.map(|(host, _)| host).collect()
+    // a device that has lied is not even tried
+    failed.map(|(host, _)| host).chain(distrusted_devices(&node.cib()).into_keys()).collect()
+}
+
+/// By node, the devices that have lied about its fencing.
+pub fn distrusted_devices(cib: &Cib) -> BTreeMap<String, BTreeSet<String>> {
+    let of_node = |node: &cib::config::Node| {
+        let value = pairs(&node.instance_attributes).find(|(name, _)| *name == DISTRUSTED)?.1;
+        let devices =
+            value.split_whitespace().filter_map(|it| it.split('=').next()).flat_map(|it| it.split('+'));
+        let devices = BTreeSet::from_iter(devices.map(str::to_owned));
+        Some((node.uname.as_deref()?.to_owned(), devices)).filter(|(_, it)| !it.is_empty())
+    };
+    cib.configuration.nodes.iter().filter_map(of_node).collect()
 }
 
 /// The actions that cannot succeed while the faults last, and those that are ordered after them.

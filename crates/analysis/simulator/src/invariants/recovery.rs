@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use cib::config::{Operation, Primitive, Resource, ResourceKind};
+use cib::rule::RuleInput;
 use cib::status::{MemberState, PeerState};
 use cib::{Cib, base_name};
 use cluster::{FenceState, Node, Planner, SchedulerPlanner, Wait, WaitKind};
 use scheduler::model::Model;
 
 use super::copies::{Policy, is_service, pairs, primitives};
-use super::progress::operations;
+use super::progress::{distrusted_devices, operations};
 use super::{
     fixed_point, inherited, is_at_fixed_point, is_held, is_on_node_in_maintenance, plan, replicas_agree,
 };
@@ -33,6 +34,16 @@ pub fn remotes_without_device(world: &World) -> Option<(String, Vec<String>)> {
     let has_failed =
         |name: &String| status.fencing.iter().any(|it| it.target == *name && it.state == FenceState::Failed);
     Some((status.name.to_string(), policy.without_device.into_iter().filter(has_failed).collect()))
+}
+
+/// A node with quorum, and the hosts that it waits for because they have survived a fencing.
+pub fn awaited_survivors(world: &World) -> Option<(String, Vec<String>)> {
+    let (node, fencings) = (world.quorate_node()?, &world.watch.causes.as_ref()?.fencings);
+    let (status, distrusted) = (node.status(), distrusted_devices(&node.cib()));
+    let has_survived = |host: &str| fencings.has_survived(host) || distrusted.contains_key(host);
+    let hosts = status.waits.iter().filter(|it| !it.kind.ends_by_itself()).flat_map(|it| &it.nodes);
+    let hosts = BTreeSet::from_iter(hosts.filter(|it| has_survived(it)).map(ToString::to_string));
+    Some((status.name.to_string(), Vec::from_iter(hosts)))
 }
 
 /// Whether the cluster waits for a remote or guest node whose connection is unmanaged: only an administrator can end that.
@@ -73,9 +84,11 @@ pub(super) fn is_monitored(primitive: &Primitive, lineage: &[&Resource], within:
         matches!(&it.kind, ResourceKind::Bundle(bundle) if bundle.container.iter().any(|it| it.promoted_max > 0))
             || pairs(&it.meta).any(|(name, _)| name == "promotable")
     });
-    monitors(None)
-        && (!has_roles || monitors(Some("Promoted")))
-        && operations().all(|it| it.attributes.get("on-fail") != Some("ignore"))
+    monitors(None) && (!has_roles || monitors(Some("Promoted"))) && !ignores_failures(primitive)
+}
+
+fn ignores_failures(primitive: &Primitive) -> bool {
+    primitive.operations.iter().flatten().any(|it| it.attributes.get("on-fail") == Some("ignore"))
 }
 
 /// The host of each copy of a primitive that really runs, or is promoted.
@@ -115,14 +128,17 @@ pub fn services_run(world: &World) -> Result<(), String> {
     if let Some(excess) = world.watch.copies.as_ref().and_then(|copies| copies.excess(is_free)) {
         return Err(format!("a limit stays exceeded: {excess}"));
     }
-    let fresh = without_past(cib.clone(), &held);
+    let fresh = without_past(cib.clone(), &held, &reached_hosts(world));
+    let probes = cib.cluster_options(&RuleInput::at(world.now(0).local())).options.enable_startup_probes;
     let planned = plan(world, &fresh);
     // stickiness rightly keeps two instances on one host, where fewer can be promoted or have a colocated one
     let most = if has_stacked_instances(world) { 1 } else { usize::MAX };
     // not the containers of bundles: any replica will do
     let services = primitives(&cib.configuration)
         .into_iter()
-        .filter(|(it, _)| is_service(it.class.as_deref(), it.agent_type.as_deref()));
+        .filter(|(it, _)| is_service(it.class.as_deref(), it.agent_type.as_deref()))
+        // nothing would make the cluster restart it
+        .filter(|(it, _)| probes || !ignores_failures(it));
     for id in services.map(|(_, lineage)| &*lineage[0].id) {
         for (is_promotion, begin, state) in [(false, "start", "running"), (true, "promote", "promoted")] {
             let is_free = |host: &&str| is_promotion || !held.contains(&(id.to_owned(), (*host).to_owned()));
@@ -154,11 +170,20 @@ fn held_places(model: &Model<'_>) -> BTreeSet<(String, String)> {
     places
 }
 
-/// The same cluster before anything ran but what is held, with its missing nodes safely down.
-fn without_past(mut cib: Cib, held: &BTreeSet<(String, String)>) -> Cib {
+/// The connections to the guest nodes that are really connected, and their launchers. A plan places nothing rightly on a guest
+/// that has yet to start: it ignores its standby, for example.
+fn reached_hosts(world: &World) -> BTreeSet<&str> {
+    let connected = world.remotes.iter().filter(|(name, _)| !world.connected_to(name).is_empty());
+    connected.filter_map(|(name, host)| Some([name.as_str(), host.launcher.as_deref()?])).flatten().collect()
+}
+
+/// The same cluster before anything ran but what is held or `kept`, with its missing nodes safely down.
+fn without_past(mut cib: Cib, held: &BTreeSet<(String, String)>, kept: &BTreeSet<&str>) -> Cib {
     for state in &mut cib.status.nodes {
         let host = state.uname.as_deref().unwrap_or(&state.id).to_owned();
-        state.history.retain(|it| held.contains(&(base_name(&it.id).to_owned(), host.clone())));
+        state.history.retain(|it| {
+            kept.contains(&*it.id) || held.contains(&(base_name(&it.id).to_owned(), host.clone()))
+        });
         if !state.remote_node && state.peer == PeerState::Offline {
             state.member = MemberState::NotMember;
             (state.join, state.expected) = (Some("down".into()), Some("down".into()));

@@ -3,9 +3,11 @@
 
 use cib::base_name;
 use cluster::{Op, Remedy, WaitKind};
+use language::Place;
 
 use super::play::Player;
 use crate::invariants::causes::has_lost_ticket;
+use crate::invariants::inherited;
 use crate::remote::RemoteHost;
 use crate::world::Habit;
 
@@ -21,6 +23,10 @@ impl Player {
             return;
         }
         self.reboot_hosts_without_ticket();
+        if inherited::loops_for_failure_in_maintenance(&self.world) {
+            // the cluster runs, so the change is accepted
+            let _ = self.manage_everything(Place { line: 0, column: 0 });
+        }
         let waits = self.world.quorate_node().filter(|it| !it.is_idle()).map(|it| it.status().waits);
         for wait in waits.into_iter().flatten() {
             match (wait.kind, wait.remedies.first(), wait.blocked.first()) {

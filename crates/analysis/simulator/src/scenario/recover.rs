@@ -34,6 +34,9 @@ impl Player {
         if outcome.is_err() && self.fence_remotes_by_hand() {
             outcome = self.check_recovery();
         }
+        if outcome.is_err() && self.confirm_survivors(down) {
+            outcome = self.check_recovery();
+        }
         self.world.stay_off.clear();
         // an injected bug may keep services down; only safety is checked then
         if let Err(problem) = outcome
@@ -83,6 +86,17 @@ impl Player {
         for target in &targets {
             self.say(self.world.time, &format!("{target} is switched off by hand"));
             self.world.power_off_remote(target);
+            self.world.request(&contact, Request::ConfirmFenced { target: target.clone() });
+            self.run(1000);
+        }
+        !targets.is_empty()
+    }
+
+    /// The same for the hosts that have survived their fencing, and are now `down`.
+    fn confirm_survivors(&mut self, down: &[String]) -> bool {
+        let Some((contact, mut targets)) = recovery::awaited_survivors(&self.world) else { return false };
+        targets.retain(|it| down.contains(it));
+        for target in &targets {
             self.world.request(&contact, Request::ConfirmFenced { target: target.clone() });
             self.run(1000);
         }

@@ -83,6 +83,7 @@ impl Player {
             }
             Remedy::RepairFencing(node) | Remedy::Fence(node) | Remedy::RepairUnfencing(node) => {
                 self.repair_agents();
+                self.correct_distrusted_devices(contact, node);
                 self.world.bus.isolated.clear();
                 let action = if matches!(remedy, Remedy::RepairUnfencing(_)) { "on" } else { "reboot" };
                 Request::Fence(crate::demo::fence(node, action))
@@ -102,11 +103,24 @@ impl Player {
         }
         Ok(())
     }
+
+    /// The repair of a device that has lied is a change of its settings.
+    fn correct_distrusted_devices(&mut self, contact: &str, target: &str) {
+        let Some(node) = &self.world.host(contact).node else { return };
+        for device in progress::distrusted_devices(&node.cib()).remove(target).unwrap_or_default() {
+            self.world.request(contact, add_attribute("instance_attributes", &device, "ip", "corrected"));
+            self.run(LOOK);
+        }
+    }
 }
 
 fn add_meta_attribute(resource: &str, name: &str, value: &str) -> Request {
+    add_attribute("meta_attributes", resource, name, value)
+}
+
+fn add_attribute(set: &str, resource: &str, name: &str, value: &str) -> Request {
     let pair = format!("<nvpair id='{resource}-remedy-{name}' name='{name}' value='{value}'/>");
-    let xml = format!("<meta_attributes id='{resource}-remedy' score='INFINITY'>{pair}</meta_attributes>");
+    let xml = format!("<{set} id='{resource}-remedy' score='INFINITY'>{pair}</{set}>");
     let xpath = Some(format!("//primitive[@id='{resource}']"));
     let operation = cluster::Edit::Create { scope: None, xpath, xml };
     Request::Change(cluster::CibChange { operation, dry_run: false })

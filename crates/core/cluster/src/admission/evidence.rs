@@ -95,13 +95,35 @@ impl Admission {
         cx: &mut Context,
     ) {
         let Some(record) = fencing.record(id) else { return };
-        let Some(owner) = cx.members().ids().find(|it| cx.members().run(*it) == Some(&record.owner)) else {
-            return;
-        };
-        if cx.is_joined() {
-            self.await_proof_of_fencing(id, owner, execution, fencing, cx);
-        } else {
-            self.deferred_fencings.push((id.to_owned(), owner));
+        match (cx.is_joined(), owner_of(record, cx)) {
+            (true, Some(owner)) => {
+                self.ordered_in_round.insert(id.to_owned());
+                self.await_proof_of_fencing(id, owner, execution, fencing, cx);
+            }
+            (true, None) => {}
+            // a newcomer does not know the owner yet
+            (false, _) => self.deferred.push(id.to_owned()),
+        }
+    }
+
+    /// K10: an answer to a fencing that was announced after the end of the round shows that the member has seen that end.
+    pub fn note_offer(&mut self, id: &str, member: NodeId) {
+        if self.ordered_in_round.contains(id) {
+            self.note_heard(member);
+        }
+    }
+
+    /// A join round has not ended. This daemon brings the fencings that it has ordered meanwhile to the next one, so that all
+    /// members count them. It may have missed an unfencing, so that does not hold for storage fencing.
+    pub(super) fn carry_own_fencings(&mut self, fencing: &Fencing, cx: &mut Context) {
+        let (own, deferred) = (cx.config().id, std::mem::take(&mut self.deferred));
+        for id in deferred.into_iter().filter(|_| !has_storage_devices(fencing)) {
+            let record = fencing.record(&id).filter(|it| it.takes_down() && it.state.is_pending());
+            let record = record.filter(|it| owner_of(it, cx) == Some(own));
+            let target = record.and_then(|it| cx.any_node(&it.target));
+            if let Some((target, (gate, policy))) = target.zip(self.active_gate(fencing, cx)) {
+                gate.fencing_ordered_between_rounds(&id, own.0, &host(&target), &policy);
+            }
         }
     }
 
@@ -113,11 +135,11 @@ impl Admission {
         fencing: &Fencing,
         cx: &mut Context,
     ) {
-        if fencing.devices().devices.iter().any(|it| it.method() == Method::Storage) {
+        if has_storage_devices(fencing) {
             return;
         }
         for record in fencing.records().iter().filter(|it| it.is_under_way()) {
-            let owner = cx.members().ids().find(|it| cx.members().run(*it) == Some(&record.owner));
+            let owner = owner_of(record, cx);
             let is_present =
                 cx.members().id(&record.target).is_some() && fencing.scene(cx).is_about_latest_run(record);
             if let Some(owner) = owner.filter(|_| is_present) {
@@ -243,4 +265,13 @@ impl Admission {
             gate.forget(resource, &host(node));
         }
     }
+}
+
+/// The member that owns a fencing.
+pub(super) fn owner_of(record: &FenceRecord, cx: &Context) -> Option<NodeId> {
+    cx.members().ids().find(|it| cx.members().run(*it) == Some(&record.owner))
+}
+
+fn has_storage_devices(fencing: &Fencing) -> bool {
+    fencing.devices().devices.iter().any(|it| it.method() == Method::Storage)
 }

@@ -58,8 +58,13 @@ impl Expected {
         let (mut checked, mut migrating) = (BTreeSet::new(), BTreeSet::new());
         for (action, key) in planned.graph.actions().filter_map(|it| Some((it, in_flight_key(it)?))) {
             match Op::of(action) {
-                // Pacemaker would not make it, so the move waits for its result
-                Op::Monitor if planned.requested_probes.contains_key(&action.id) => {}
+                // Pacemaker would not make it, unlike that after a restart, so the move waits for its result
+                Op::Monitor
+                    if planned.requested_probes.contains_key(&action.id)
+                        && cx
+                            .history()
+                            .resource(&key.node, &key.resource)
+                            .is_none_or(|it| !it.is_restored) => {}
                 Op::Stop | Op::Demote | Op::Monitor if !key.recurs() => {
                     checked.insert((base_name(&key.resource).to_owned(), host(&key.node)));
                 }

@@ -30,7 +30,7 @@ use crate::join::Hello;
 use crate::members::Agreement;
 use crate::message::InterlockMessage;
 use crate::planner::Unmanaged;
-use crate::{AnyNode, Body, Feature, Job, NodeId, NodeName, Unproven};
+use crate::{AnyNode, Body, Feature, FenceRecord, Job, NodeId, NodeName, Unproven};
 pub(crate) use escalation::Steps;
 use escalation::{Escalation, Situation};
 use policy::Configured;
@@ -46,8 +46,12 @@ pub(crate) struct Admission {
     asked: u64,
     /// This daemon was in a cluster without the interlock, and has not been trusted since.
     is_upgrading: bool,
-    /// Fencings that were ordered during the join round, with their owners. The gate takes them at its end.
-    deferred_fencings: Vec<(String, NodeId)>,
+    /// The ids of the fencings that were ordered during the join round. The gate takes them at its end.
+    #[serde(default)]
+    deferred: Vec<String>,
+    /// Those that were ordered since that end.
+    #[serde(default)]
+    ordered_in_round: BTreeSet<String>,
     /// The same for false fencings.
     deferred_survivors: Vec<(NodeId, Remains)>,
     /// As last announced by a DC.
@@ -143,6 +147,7 @@ impl Admission {
         fencing: &Fencing,
         cx: &mut Context,
     ) {
+        self.carry_own_fencings(fencing, cx);
         let (own, is_leaving) = (cx.config().id.0, cx.membership.leaving().is_wanted());
         let remembers = Feature::RememberedEnds.is_in(cx.membership.levels().newest);
         let number = if remembers { hello.quorum_round } else { 0 };
@@ -154,8 +159,7 @@ impl Admission {
         }
         (self.asked, self.escalation) = Default::default();
         self.leaving.clear();
-        // nothing starts without a trusted daemon, so for that one a fencing also outlasts a round that does not end
-        self.deferred_fencings.retain(|_| proofs.is_trusted());
+        self.ordered_in_round.clear();
         let unmanaged = inherited.unmanaged.iter().fold(self.unmanaged.clone(), |all, it| all.with(it));
         (hello.proofs, hello.is_upgrading, hello.unmanaged) =
             (Some(proofs), self.is_upgrading, Some(unmanaged));
@@ -206,12 +210,23 @@ impl Admission {
                 self.take_remains(id, &remains, fencing, cx);
             }
         }
-        for (id, owner) in std::mem::take(&mut self.deferred_fencings) {
-            if fencing.record(&id).is_some_and(|record| cx.members().id(&record.target).is_none()) {
+        for id in std::mem::take(&mut self.deferred) {
+            let record = fencing.record(&id).filter(|record| cx.members().id(&record.target).is_none());
+            if let Some(owner) = record.and_then(|it| evidence::owner_of(it, cx)) {
                 self.await_proof_of_fencing(&id, owner, execution, fencing, cx);
             }
         }
         self.renew_fencings_of_members(execution, fencing, cx);
+        // K10: a fencing outlasts another round only if its owner has heard a majority in this one
+        let is_of_absent = |it: &FenceRecord| {
+            it.takes_down() && it.state.is_pending() && cx.members().id(&it.target).is_none()
+        };
+        if round.has(Feature::RememberedEnds)
+            && inventory.nodes > 2
+            && fencing.records().iter().any(is_of_absent)
+        {
+            cx.send(Body::Interlock(InterlockMessage::Present));
+        }
     }
 
     /// Draws what follows from a change of members, quorum or configuration: empty guests, and trust (K7).
@@ -258,13 +273,14 @@ impl Admission {
             InterlockMessage::Acknowledge { .. } => {}
             InterlockMessage::Unmanaged(now) => self.on_unmanaged(now, fencing, cx),
             InterlockMessage::Leaving(hosts) => self.on_leaving(hosts, fencing, cx),
+            InterlockMessage::Present => {}
             InterlockMessage::Unproven(report) => return self.on_unproven(report, cx),
         }
         false
     }
 
     pub fn check(&self, cx: &Context) {
-        let has_deferred = !self.deferred_fencings.is_empty() || !self.deferred_survivors.is_empty();
+        let has_deferred = !self.deferred.is_empty() || !self.deferred_survivors.is_empty();
         assert!(!(cx.is_joined() && has_deferred), "the gate takes the fencings of a join round at its end");
     }
 }

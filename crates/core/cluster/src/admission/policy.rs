@@ -92,8 +92,10 @@ impl Policy for Configured<'_> {
         if !requires_fencing && is_absent() {
             return Waiver::All;
         }
+        // without fencing, a plan does not wait for the first probe on a remote host
+        let is_new = || resource.is_none_or(|it| self.history.resource(&super::any_node(host), it).is_none());
         let is_assumed_empty = limits.is_some_and(|it| !it.is_probed_on(node))
-            || !requires_fencing && host.is_remote()
+            || !requires_fencing && host.is_remote() && is_new()
             || is_absent()
                 && (self.is_assumed_down(host) || node.is_disabled || self.has_no_device(host, node));
         if is_assumed_empty { Waiver::Unknown } else { Waiver::None }

@@ -38,7 +38,9 @@ impl Loops {
     }
 
     pub fn note_result(&mut self, key: &InFlightKey, entry: &Entry) {
-        if entry.changes_state() && self.done.insert(key.clone()) {
+        // a service that keeps failing has a loop of its own, with a backoff
+        if entry.is_failure() && !entry.has_found() || entry.changes_state() && self.done.insert(key.clone())
+        {
             self.changes.clear();
         }
     }

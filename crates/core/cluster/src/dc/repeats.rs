@@ -110,6 +110,16 @@ impl Repeats {
         }
     }
 
+    /// With `on-fail=demote`, monitors, notifications and a demotion lie between two promotions. They continue the row.
+    fn extend_promotion(&mut self, key: &InFlightKey, entry: &Entry, now: u64) {
+        let begun = now.saturating_sub(entry.executed + entry.queued);
+        let promotion =
+            self.known.get_mut(&beside(key, &Op::Promote)).filter(|_| entry.operation != Op::Promote);
+        if let Some(repeat) = promotion.filter(|it| !it.failed && it.is_in_a_row(begun)) {
+            repeat.ended = now;
+        }
+    }
+
     /// Whether this is a successful step of the recovery from a crash. The start or promotion reports for the whole loop.
     fn is_recovery_step(&self, key: &InFlightKey, entry: &Entry) -> bool {
         let has_crashed = |it: &Op| self.known.get(&beside(key, it)).is_some_and(|it| it.crashed);
@@ -186,6 +196,7 @@ impl Dc {
             && result.is_counted()
             && !result.is_ignored()
             && cx.limits().with_threshold.contains(&key.resource);
+        self.repeats.extend_promotion(key, entry, cx.now.monotonic);
         if entry.is_failure() && !entry.has_found() && entry.operation != Op::Start {
             let recovery = if result.on_fail.as_deref() == Some("demote") { Op::Promote } else { Op::Start };
             self.repeats.note_failure(key, &recovery, is_limited);

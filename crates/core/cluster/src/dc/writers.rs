@@ -40,12 +40,16 @@ impl Dc {
         is_written: bool,
         cx: &Context,
     ) {
-        if cx.replica().owner_of(attribute).is_some()
-            || cx.store.attributes().is_private(attribute) == Some(true)
-        {
+        if cx.store.attributes().is_private(attribute) == Some(true) {
             return;
         }
         let writers = busy_on(sender, cx);
+        if let Some(owner) = cx.replica().owner_of(attribute) {
+            if is_written && writers.contains(owner) {
+                self.loops.note_change(attribute, node, &[owner.to_owned()].into());
+            }
+            return;
+        }
         let readers = cx.replica().readers_of(attribute);
         // attributes such as `standby` come from administrators, and must not wait for an unrelated action
         if readers != Scope::NONE && !scheduler::NODE_ATTRIBUTES.contains(&attribute) {

@@ -76,6 +76,7 @@ impl Node {
             Body::ShutdownRequested { node, asker, at } => self.on_shutdown_requested(node, asker, at),
             Body::FenceStarted { record, request } => self.on_fence_started(from, record, request),
             Body::FenceOffer { operation, devices, complete } => {
+                self.admission.note_offer(&operation, from);
                 self.fencing.on_offer(from, &operation, devices, complete, cx);
             }
             Body::FenceExecute(order) => self.on_fence_execute(order),

@@ -235,6 +235,10 @@ impl Gates {
                     }
                     reaction.decision = Some(decision);
                 }
+                None if daemon.gate().members().is_empty() => {
+                    let (id, target) = (name(slot, job), self.host(job.on));
+                    daemon.gate_mut().fencing_ordered_between_rounds(&id, own.into(), &target, policy);
+                }
                 None => {
                     dropped =
                         daemon.fencing_ordered(&name(slot, job), job.by.into(), &self.host(job.on), policy);
@@ -277,7 +281,8 @@ impl Gates {
             migratable: Vec::from_iter(migrates.then(|| RESOURCES[0].to_owned())),
             without_daemon: each(bare).map(u32::from).collect(),
             nodes: self.setup.nodes.into(),
-            number: Some(number.into()),
+            // K11 needs the level that has numbers, but not the remembered ends, which multiply the states
+            number: Some(number.max(self.setup.storage.into()).into()),
         };
         let summaries = summaries.iter().map(|(node, summary)| (*node, summary)).collect();
         let mut daemon = self.all.0[hellos[own as usize].map_or(0, |it| it.gate) as usize].clone();

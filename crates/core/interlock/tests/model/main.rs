@@ -6,7 +6,7 @@ mod setup;
 mod world;
 
 use gates::{Job, Kind};
-use search::{Problem, exhaustive, random_runs};
+use search::{Problem, exhaustive, random_runs, within_steps};
 use setup::{Broken, SERVICE, Setup};
 use world::{State, Step, World};
 
@@ -87,9 +87,16 @@ fn two_nodes_with_restarts_and_reboots_in_all_states() {
 
 #[test]
 #[ignore = "takes long: cargo xtask test runs it"]
-fn two_nodes_with_remembered_ends_or_storage_fencing_in_all_states() {
+fn two_nodes_with_remembered_ends_in_all_states() {
     holds_in_all_states(Setup { numbers: true, ..TWO });
-    holds_in_all_states(Setup { storage: true, numbers: true, ..TWO });
+}
+
+/// It has more states than a search can hold. Without a part of K11, two copies take up to 20 steps.
+#[test]
+#[ignore = "takes long: cargo xtask test runs it"]
+fn two_nodes_with_storage_fencing_in_all_runs_of_20_steps() {
+    let states = within_steps(Setup { storage: true, ..TWO }, 20).unwrap_or_else(|found| panic!("{found:?}"));
+    assert!(states > 10_000, "only {states} states");
 }
 
 #[test]
@@ -107,7 +114,7 @@ fn each_assumption_is_needed() {
         ),
         exhaustive(Setup { broken: Broken::RingChangeIgnored, restarts: true, ..TWO }),
         random_runs(Setup { broken: Broken::NumberIsNotStored, numbers: true, ..THREE }, 3000),
-        exhaustive(Setup { broken: Broken::UnfencingIgnored, storage: true, numbers: true, ..TWO }),
+        exhaustive(Setup { broken: Broken::UnfencingIgnored, storage: true, ..TWO }),
     ];
     let problems = found.map(|finding| finding.map_err(|(problem, _)| problem));
     assert!(problems.iter().all(|it| *it == Err(Problem::DoubleStart)), "{problems:?}");

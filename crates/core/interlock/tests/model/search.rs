@@ -26,11 +26,16 @@ pub type Finding = Result<usize, (Problem, Vec<Step>)>;
 /// Breadth first, so the path to a problem is a shortest one. Returns the number of states, which are remembered by 64-bit
 /// fingerprints.
 pub fn exhaustive(setup: Setup) -> Finding {
+    within_steps(setup, usize::MAX)
+}
+
+/// The same for the states that so many steps can reach.
+pub fn within_steps(setup: Setup, most: usize) -> Finding {
     let mut world = World::new(setup);
     let (steps, hasher) = (world.steps(), BuildHasherDefault::<DefaultHasher>::default());
-    let (mut queue, mut seen) = (VecDeque::from([(State::default(), 0)]), FxHashSet::default());
+    let (mut queue, mut seen) = (VecDeque::from([(State::default(), 0, 0)]), FxHashSet::default());
     let mut came_by = vec![(0, steps[0])];
-    while let Some((state, at)) = queue.pop_front() {
+    while let Some((state, at, depth)) = queue.pop_front() {
         let problems = [
             (!world.is_safe(&state), Problem::DoubleStart),
             (!world.recovers(&state), Problem::Stuck),
@@ -44,10 +49,10 @@ pub fn exhaustive(setup: Setup) -> Finding {
         // only to save time: members can stop hearing their old round in steps of their own
         let is_needed =
             |step: &&Step| !matches!(step, Step::Round { members, .. } if members & state.hearing() != 0);
-        for step in steps.iter().filter(is_needed) {
+        for step in steps.iter().filter(|_| depth < most).filter(is_needed) {
             let is_new = |next: &State| *next != state && seen.insert(hasher.hash_one(next));
             if let Some(next) = world.next(&state, *step).filter(is_new) {
-                queue.push_back((next, came_by.len()));
+                queue.push_back((next, came_by.len(), depth + 1));
                 came_by.push((at, *step));
             }
         }

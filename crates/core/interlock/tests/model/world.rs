@@ -354,7 +354,12 @@ impl World {
 
     fn order(&mut self, s: &mut State, job: Job) -> Option<()> {
         let (ring, is_gated) = (s.rings[job.by as usize], job.kind.is_gated());
-        need(ring != 0 && !(is_gated && s.agents[job.resource as usize][job.on as usize].is_some()))?;
+        // only in random runs, which have no limit of states
+        let is_between_rounds = job.kind == Kind::Fence && self.setup.pending > 1 && !self.setup.storage;
+        need(
+            (ring != 0 || is_between_rounds)
+                && !(is_gated && s.agents[job.resource as usize][job.on as usize].is_some()),
+        )?;
         let free = (0..self.setup.pending).find(|slot| s.slots[*slot as usize].is_none());
         let slot = if is_gated { free.filter(|_| self.setup.all_results) } else { Some(free?) };
         let ordered = Event::Ordered(slot.unwrap_or(UNREPORTED), job);

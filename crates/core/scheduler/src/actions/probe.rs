@@ -21,7 +21,9 @@ fn probe_requested(model: &mut Model<'_>) {
     for status in &model.cib.status.nodes {
         let node = (!status.notes.is_empty()).then(|| state::find_node_by_id(model, &status.id));
         let Some(node) = node.flatten() else { continue };
-        let is_reached = model.nodes[node].online && !model.nodes[node].unclean;
+        let is_reached = model.nodes[node].online
+            && !model.nodes[node].unclean
+            && !model.book.amendments.forbids_requested_probes(node);
         for name in status.noted(Note::Reprobe) {
             let Some(resource) = primitive_to_probe(model, name, node) else { continue };
             if planned(model, resource, node).is_none()

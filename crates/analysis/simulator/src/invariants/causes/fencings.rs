@@ -31,8 +31,8 @@ pub(in crate::invariants) struct Accounts {
     /// Those whose targets had a fault when the DC sent them. If another result answers that fault before they are delivered,
     /// they have to be withdrawn; until then, this has the violation.
     crossed: BTreeMap<String, Option<String>>,
-    /// The incarnations that have been members.
-    joined: BTreeSet<(NodeId, u32)>,
+    /// The incarnations that have been in an idle cluster with quorum, and have not asked to leave.
+    established: BTreeSet<(NodeId, u32)>,
     /// From the start of the cluster until it is idle with quorum.
     startup: Option<Startup>,
     /// A service was told to migrate since the cluster was last idle.
@@ -149,9 +149,14 @@ impl Accounts {
         Some(self.hosts.get(host)?.end.as_ref()?.how)
     }
 
-    /// An administrator has confirmed that the host is off, and it has not been back since.
-    pub fn is_confirmed(&self, host: &str) -> bool {
-        self.how(host) == Some(How::Confirmed)
+    /// An administrator has confirmed that the host is off, it has not been back since, and a running daemon has heard that.
+    pub fn is_confirmed(&self, world: &World, host: &str) -> bool {
+        let is_known =
+            |end: &End| daemons(world).any(|it| end.witnesses.contains(&incarnation(world, it.id)));
+        self.hosts
+            .get(host)
+            .and_then(|it| it.end.as_ref())
+            .is_some_and(|it| it.how == How::Confirmed && is_known(it))
     }
 
     pub fn has_left_in_maintenance(&self, host: &str) -> bool {
@@ -203,7 +208,9 @@ impl Accounts {
                 self.startup = Some(Startup::MembershipChanged);
             }
             EventKind::ShutdownRequested { node, .. } => {
-                self.of(node).leaving = Some(incarnation(world, world.id(node)).1)
+                let leaver = incarnation(world, world.id(node));
+                self.established.remove(&leaver);
+                self.of(node).leaving = Some(leaver.1);
             }
             EventKind::Ended { .. } => {
                 let host = &world.hosts[&id];
@@ -229,10 +236,9 @@ impl Accounts {
                 }
                 let members = || members.iter().map(|name| incarnation(world, world.id(name)));
                 // these start a cluster of their own, whatever runs behind a split
-                if members().all(|it| !self.joined.contains(&it)) {
+                if members().all(|it| !self.established.contains(&it)) {
                     self.startup.get_or_insert(Startup::Begun);
                 }
-                self.joined.extend(members());
                 for end in self.hosts.values_mut().filter_map(|account| account.end.as_mut()) {
                     if members().any(|member| end.witnesses.contains(&member)) {
                         end.witnesses.insert(incarnation(world, id));
@@ -287,7 +293,8 @@ impl Accounts {
 
     pub(super) fn note_announcement(&mut self, world: &World, record: &FenceRecord) {
         self.look_for_faults(world);
-        if self.of(&record.target).has_fault {
+        // a confirmation can arrive between the plan and its announcement
+        if self.of(&record.target).has_fault || self.how(&record.target) == Some(How::Confirmed) {
             self.crossed.entry(record.id.clone()).or_default();
         }
     }
@@ -361,11 +368,18 @@ impl Accounts {
         let is_unknown = |end: &End| end.is_behind || !end.witnesses.contains(&incarnation(world, requester));
         let account = self.of(target);
         let problem = match &account.end {
-            _ if account.has_fault => return None,
+            _ if account.has_fault || world.falsely_fenced.contains(target) => return None,
             None if world.remotes.contains_key(target) && account.holder.is_none() => return None,
             None if was_ticket_lost => return None,
             // it is starting, but the DC has heard neither of that nor of its end
             None if account.former_end.as_ref().is_some_and(is_unknown) => return None,
+            None if account.former_end.as_ref().is_some_and(|it| it.how == How::LeftInMaintenance) => {
+                return None;
+            }
+            // `on-fail=fence` was set after the failure
+            None if failed_resources(&cib, target).any(|it| fences_on_failure(world, reporter, it)) => {
+                return None;
+            }
             None => "has no fault",
             Some(end) if is_repeat_allowed || is_unknown(end) => return None,
             Some(End { how: How::LeftInMaintenance | How::Survived, .. }) => return None,
@@ -377,7 +391,11 @@ impl Accounts {
     }
 
     /// A fault that the cluster has got over is not a cause for later fencings.
-    pub(super) fn when_idle(&mut self, model: &Model<'_>, is_held: bool) {
+    pub(super) fn when_idle(&mut self, world: &World, model: &Model<'_>, is_held: bool) {
+        let is_staying =
+            |it: &&Host| self.hosts.get(&it.name).is_none_or(|account| account.leaving != Some(it.runs));
+        let members = daemons(world).filter(|it| it.without_quorum_since.is_none()).filter(is_staying);
+        self.established.extend(members.map(|it| (it.id, it.runs)));
         if is_held || model.nodes.values().any(|node| node.unclean) {
             return;
         }
@@ -388,6 +406,14 @@ impl Accounts {
             account.next_holders.clear();
         }
     }
+}
+
+fn failed_resources<'a>(cib: &'a Cib, host: &'a str) -> impl Iterator<Item = &'a str> {
+    let states = cib.status.nodes.iter().filter(move |it| it.uname.as_deref().unwrap_or(&it.id) == host);
+    let histories = states.flat_map(|it| &it.history);
+    histories
+        .filter(|it| it.entries.iter().any(|it| !matches!(it.rc_code, Some(0 | 7 | 8))))
+        .map(|it| &*it.id)
 }
 
 fn fences_on_failure(world: &World, id: NodeId, resource: &str) -> bool {

@@ -63,7 +63,7 @@ pub(super) fn when_idle(world: &mut World) {
         let cib = world.quorate_node()?.cib();
         let model = super::plan(world, &cib).model;
         let is_held = super::has_held(&model);
-        causes.fencings.when_idle(&model, is_held);
+        causes.fencings.when_idle(world, &model, is_held);
         if !is_held {
             causes.stops.close();
         }

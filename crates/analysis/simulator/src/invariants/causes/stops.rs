@@ -75,6 +75,8 @@ impl Ledger {
             EventKind::View { .. } | EventKind::Requested { .. } | EventKind::ShutdownRequested { .. } => {
                 true
             }
+            // in maintenance, the loss of a connection is recorded as its stop
+            EventKind::Notice { text, .. } => text.contains("which is in maintenance, was lost"),
             EventKind::FenceDone(record) => record.state == cluster::FenceState::Done,
             EventKind::AttributeChanged { name, asker, .. } => asker.is_some() || name == "shutdown",
             // a failure or a shutdown lock has expired

@@ -167,6 +167,8 @@ impl Copies {
         let (policy, host) = (&self.policy, &place.host);
         let resource = policy.of(&place.resource);
         let is_absent = self.absent.contains(host);
+        // the others have no contact with a daemon that they take for fenced
+        let is_out = is_absent || world.falsely_fenced.contains(host);
         if instance.waiver == Some(Waiver::JustFound) {
             instance.witnesses = Witnesses::of(world, host);
         }
@@ -176,8 +178,8 @@ impl Copies {
         let conditions = [
             (Waiver::NotProbed, is_unprobed && is_unknown()),
             (Waiver::Deleted, policy.is_deleted(&place.resource) && is_unknown()),
-            (Waiver::FencingOff, policy.fencing_off && is_absent),
-            (Waiver::FencingNotRequired, resource.is_some_and(|it| it.needs_no_fencing) && is_absent),
+            (Waiver::FencingOff, policy.fencing_off && is_out),
+            (Waiver::FencingNotRequired, resource.is_some_and(|it| it.needs_no_fencing) && is_out),
             (Waiver::QuorumIgnored, policy.quorum_ignored && world.hosts.len() > 2 && is_absent),
             (Waiver::StartupFencingOff, policy.startup_fencing_off && is_unknown() && is_absent),
             (Waiver::RemoteWithoutDevice, policy.without_device.contains(host) && is_unknown() && is_absent),
@@ -222,10 +224,7 @@ impl Copies {
     pub(super) fn note_monitor(&mut self, resource: &str, host: &str, has_failed: bool) {
         let here = self.instances.iter_mut().filter(|(at, _)| at.resource == resource && at.host == host);
         for (_, instance) in here {
-            if has_failed
-                && instance.is_unseen
-                && matches!(instance.waiver, None | Some(Waiver::ProbeFailed | Waiver::NodeInMaintenance))
-            {
+            if has_failed && instance.is_unseen && instance.waiver.is_none_or(Waiver::lasts_until_found) {
                 instance.waiver = Some(Waiver::ProbeFailed);
             } else if instance.waiver.is_some_and(Waiver::lasts_until_found) {
                 instance.waiver = Some(Waiver::JustFound);

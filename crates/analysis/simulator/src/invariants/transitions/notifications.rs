@@ -100,6 +100,19 @@ impl Round {
             && change(&first.job) == change(&operation.job)
     }
 
+    /// Whether this is only about lost instances, and a later transition announces the same for their hosts.
+    fn is_repeated_by(&self, new: &Operation) -> bool {
+        let first = self.first();
+        let hosts = |job| {
+            BTreeSet::from_iter(listed(job, change(job).unwrap_or_default()).into_iter().map(|it| it.1))
+        };
+        self.0.iter().all(|it| it.operation.job.operation == Op::Notify)
+            && (first.transition.dc, first.top()) == (new.transition.dc, new.top())
+            && first.transition.number < new.transition.number
+            && change(&first.job) == change(&new.job)
+            && hosts(&first.job).is_subset(&hosts(&new.job))
+    }
+
     /// Whether the scheduler would send this notification, with no real action directly before it.
     fn is_scheduled(&self, moment: &str, (instance, host): Instance<'_>) -> bool {
         let Operation { transition, job, .. } = self.first();
@@ -114,6 +127,16 @@ impl Round {
                 && (meta("notify_type"), meta("notify_operation")) == (Some(moment), change(job))
                 && synapse.triggers.iter().all(|trigger| trigger.is_pseudo())
         })
+    }
+
+    /// Whether something keeps the clone as a whole from this change. As in Pacemaker, its instances then wait for no `pre-`.
+    fn is_blocked(&self) -> bool {
+        let Operation { transition, job, .. } = self.first();
+        let plan = scheduler::plan(&transition.cib, transition.now.local().into(), PlanOptions::default());
+        let key = format!("{}_{}_0", self.first().top(), change(job).unwrap_or_default());
+        let is_clone =
+            plan.model.resources.values().any(|it| *it.id == *self.first().top() && !it.is_bundle());
+        is_clone && plan.graph.actions().all(|it| *it.key != *key)
     }
 
     /// Whether the `post-` notifications wait for a probe or a `pre-` notification that an abort has kept from being dispatched.
@@ -227,6 +250,7 @@ impl Notifications {
             Some(round) => round.0.push(step),
             None => self.rounds.push(Round(vec![step])),
         }
+        self.rounds.retain(|round| !round.is_repeated_by(new));
         self.close(world, presence, |old| {
             old.top() == new.top()
                 && old.transition.dc == new.transition.dc
@@ -262,7 +286,7 @@ impl Notifications {
                 && (step.was_attempted(world, presence) || !step.operation.counts(world, presence))
                 && beside.iter().all(|it| it.job.transition_key != job.transition_key)
         };
-        let problem = round.uninformed(world, presence, "pre", is_done)?;
+        let problem = round.uninformed(world, presence, "pre", is_done).filter(|_| !round.is_blocked())?;
         Some(format!("a pre- notification is missing: {problem} before {new}"))
     }
 

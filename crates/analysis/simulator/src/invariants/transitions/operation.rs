@@ -69,6 +69,7 @@ impl Operation {
         (self.job.interval == 0 || self.job.start_delay == 0)
             && world.time < self.deadline
             && self.executor.node(world).is_some()
+            && !world.lacks_storage(host)
             && (!world.remotes.contains_key(host)
                 || presence.has_stayed(world, self.executor, host, self.since))
     }
