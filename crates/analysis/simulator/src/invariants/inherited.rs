@@ -35,18 +35,15 @@ fn failed_in_maintenance<'a>(model: &'a Model<'_>) -> impl Iterator<Item = &'a R
     model.resources.values().filter(|it| it.failed && is_on_node_in_maintenance(model, it))
 }
 
-/// Whether the cluster reports that it repeats an action of a resource which such a failure restarts. A bundle does that without
-/// end, since each connection brings a new transition.
+/// Whether such a failure has restarted a resource many times. A bundle goes on without end, since each connection brings a new
+/// transition.
 pub(crate) fn loops_for_failure_in_maintenance(world: &World) -> bool {
-    let Some(node) = world.quorate_node().filter(|it| !it.is_idle()) else { return false };
-    let problems = node.status().problems;
-    let repeated = Vec::from_iter(problems.iter().filter(|it| it.contains("without lasting effect")));
-    !repeated.is_empty() && {
+    let Some((node, causes)) = world.quorate_node().zip(world.watch.causes.as_ref()) else { return false };
+    causes.stopped_in_a_loop().is_some_and(|resource| {
         let cib = node.cib();
         let model = plan(world, &cib).model;
-        failed_in_maintenance(&model).next().is_some()
-            && excused(&model).iter().any(|id| repeated.iter().any(|it| it.starts_with(&format!("{id}_"))))
-    }
+        failed_in_maintenance(&model).next().is_some() && excused(&model).contains(base_name(resource))
+    })
 }
 
 /// The interleaved clones that are ordered after a bundle, and not bound to its nodes.

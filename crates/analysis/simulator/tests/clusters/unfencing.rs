@@ -1,6 +1,6 @@
 //! Fencing by storage switches: a node has its storage only while it is in the cluster (rules 4.52.5, 4.56).
 
-use cluster::{FenceState, Request};
+use cluster::Request;
 use simulator::{World, demo};
 
 use super::{active, change, modify, settled, started, wait};
@@ -146,14 +146,13 @@ fn another_level_does_not_make_up_for_a_device_that_stays_off() {
 }
 
 #[test]
-fn a_device_that_no_node_can_use_is_named() {
+fn a_device_that_is_banned_everywhere_is_left_out() {
     let mut world = loading(1, &["a", "b"], &[]);
     let ban = "<constraints><rsc_location id='ban' rsc='b' node='node1' score='-INFINITY'/></constraints>";
     change(&mut world, "node1", modify(ban));
     settle(&mut world);
-    active(&world, "db", &[]);
-    let last = world.node("node1").status().fencing.pop().expect("an unfencing");
-    assert!(last.state == FenceState::Failed && last.reason.starts_with("no node can use b"), "{last:?}");
+    switched(&world, "node1", &["a on"]);
+    active(&world, "db", &["node1"]);
 }
 
 #[test]

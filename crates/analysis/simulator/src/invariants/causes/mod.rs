@@ -42,6 +42,12 @@ pub(super) fn learn(world: &mut World, id: NodeId, event: &Event) {
     });
 }
 
+impl Causes {
+    pub(in crate::invariants) fn stopped_in_a_loop(&self) -> Option<&str> {
+        self.stops.stopped_in_a_loop()
+    }
+}
+
 /// A node sends a message.
 pub(crate) fn on_message(world: &mut World, body: &Body) {
     if let Body::FenceStarted { record, .. } = body {

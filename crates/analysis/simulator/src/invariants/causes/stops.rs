@@ -59,6 +59,14 @@ impl Ledger {
         *self = Ledger { configurations: std::mem::take(&mut self.configurations), ..Ledger::default() };
     }
 
+    /// A resource that was stopped far more often than any cause explains.
+    pub fn stopped_in_a_loop(&self) -> Option<&str> {
+        self.stops
+            .iter()
+            .find(|(_, count)| **count > 5 * MOST_STOPS)
+            .map(|((resource, ..), _)| resource.as_str())
+    }
+
     /// True if the node's configuration has changed in more than maintenance.
     fn reread(&mut self, world: &World, id: NodeId) -> bool {
         let now = essence(world, id).unwrap_or_default();

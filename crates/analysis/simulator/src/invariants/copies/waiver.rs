@@ -186,7 +186,11 @@ impl Copies {
             (Waiver::StorageFenced, world.lacks_storage(host)),
             (
                 Waiver::FalselyFenced,
-                world.falsely_fenced.contains(host) && is_absent && !has_objected(world, host),
+                // with `check copies` alone, a lie shows what that check reports
+                world.watch.causes.is_some()
+                    && world.falsely_fenced.contains(host)
+                    && is_absent
+                    && !has_objected(world, host),
             ),
             (Waiver::Launcher, launcher.is_some_and(|launcher| waived.contains(launcher))),
         ];
