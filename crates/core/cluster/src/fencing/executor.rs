@@ -40,6 +40,21 @@ struct FenceJob {
     is_wanted: bool,
     /// A reboot that is done once the target is off; another job switches it on (rule 4.64.8).
     is_split: bool,
+    /// See [`Circumstances::is_target_away`].
+    #[serde(default)]
+    was_target_away: bool,
+    /// The runs that had begun before this order came.
+    #[serde(default)]
+    earlier_runs: Vec<OperationId>,
+}
+
+/// What the node knows when an order comes.
+#[derive(Clone, Copy, Debug)]
+pub struct Circumstances {
+    /// A reboot may be done as `off` and `on`.
+    pub splits: bool,
+    /// The target is a cluster node and no member, so that nothing can be started there or sent there.
+    pub is_target_away: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,11 +75,11 @@ impl FenceExecutor {
         FenceExecutor { random: seed, ..FenceExecutor::default() }
     }
 
-    /// Takes an order. `splits`: a reboot may be done as `off` and `on`. Returns what is to be told.
+    /// Takes an order. Returns what is to be told.
     pub fn order(
         &mut self,
         order: FenceOrder,
-        splits: bool,
+        Circumstances { splits, is_target_away }: Circumstances,
         devices: &Devices,
         agents: &mut Executor,
         now: Now,
@@ -78,7 +93,10 @@ impl FenceExecutor {
             ));
         };
         let is_split = splits && order.action == FenceAction::Reboot && device.reboots_by_off_and_on();
-        self.jobs.push(FenceJob { is_split, ..FenceJob::new(order, device.clone(), State::Metadata) });
+        let run = |job: &FenceJob| if let State::Running(id) = job.state { Some(id) } else { None };
+        let earlier_runs = self.jobs.iter().filter_map(run).collect();
+        let job = FenceJob::new(order, device.clone(), State::Metadata);
+        self.jobs.push(FenceJob { is_split, was_target_away: is_target_away, earlier_runs, ..job });
         self.metadata(agents, now, out);
         None
     }
@@ -154,7 +172,7 @@ impl FenceExecutor {
         if succeeded {
             agents.release_device(&device);
             let mut all = vec![told(&job.order, ExecutionStatus::Done, "")];
-            all.extend(self.merge(&job));
+            all.extend(self.merge(&job, result.id));
             if job.is_split {
                 let FenceOrder { operation, executor, target, timeout, .. } = &job.order;
                 let on = switch_on(operation, *executor, &device, target, *timeout);
@@ -182,13 +200,17 @@ impl FenceExecutor {
     }
 
     /// Orders that wait to do what has just been done have succeeded too (rule 4.61.2), unless the target has come
-    /// back or the device was reconfigured since.
-    fn merge(&mut self, FenceJob { order, device, .. }: &FenceJob) -> Vec<Body> {
+    /// back or the device was reconfigured since. A reset that began before an order may have missed a service that has arrived
+    /// in between.
+    fn merge(&mut self, done: &FenceJob, run: OperationId) -> Vec<Body> {
+        let FenceJob { order, device, .. } = done;
+        let covers_later_orders = done.was_target_away || !order.action.takes_down();
         let same = |job: &FenceJob| {
             matches!(job.state, State::Waiting | State::Delay(_))
                 && (&job.device, &job.order.target, &job.order.action)
                     == (device, &order.target, &order.action)
                 && job.order.target_incarnation == order.target_incarnation
+                && (covers_later_orders || !job.earlier_runs.contains(&run))
         };
         let (merged, kept) = std::mem::take(&mut self.jobs).into_iter().partition(same);
         self.jobs = kept;
@@ -235,7 +257,18 @@ impl FenceExecutor {
 impl FenceJob {
     fn new(order: FenceOrder, device: Device, state: State) -> FenceJob {
         let budget = device.timeout(order.action.as_str(), order.timeout);
-        FenceJob { order, device, state, until: 0, budget, runs: 0, is_wanted: true, is_split: false }
+        FenceJob {
+            order,
+            device,
+            state,
+            until: 0,
+            budget,
+            runs: 0,
+            is_wanted: true,
+            is_split: false,
+            was_target_away: false,
+            earlier_runs: Vec::new(),
+        }
     }
 
     /// Delays are over: acts as soon as the device is free.

@@ -3,14 +3,14 @@
 use super::Fencing;
 use super::early::may_split;
 use super::own_devices;
-use super::owned::Step;
+use super::owned::{HAS_RETURNED, Step};
 use super::scene::{Host, Scene};
 use crate::context::Context;
 use crate::execution::Execution;
-use crate::fencing::executor::switched_on;
+use crate::fencing::executor::{Circumstances, switched_on};
 use crate::fencing::{FenceOrder, Offer, WATCHDOG_DEVICE};
 use crate::{
-    Body, EventKind, ExecutionStatus, ExitCode, FenceRecord, FenceRequest, FenceState, NodeId,
+    AnyNode, Body, EventKind, ExecutionStatus, ExitCode, FenceRecord, FenceRequest, FenceState, NodeId,
     OperationResult, Output, Severity,
 };
 
@@ -101,10 +101,13 @@ impl Fencing {
             }
             return;
         }
-        let splits = may_split(&order, self.devices.all(), cx);
+        let circumstances = Circumstances {
+            splits: may_split(&order, self.devices.all(), cx),
+            is_target_away: matches!(self.scene(cx).node(&order.target), AnyNode::Cluster(id) if !cx.view().members.contains(&id)),
+        };
         let told = match self.history.is_withdrawn(&order.operation) && !order.has_begun {
             true => Some(own_devices::refused(&order, NOT_WANTED)),
-            false => self.devices.order(order, splits, &mut Host::new(execution, cx)),
+            false => self.devices.order(order, circumstances, &mut Host::new(execution, cx)),
         };
         told.into_iter().for_each(|body| cx.send(body));
     }
@@ -133,7 +136,7 @@ impl Fencing {
         }
         let has_returned =
             self.history.get(id).is_some_and(|record| !self.scene(cx).is_about_latest_run(record));
-        let reason = if has_returned { "the node has come back meanwhile" } else { NOT_WANTED };
+        let reason = if has_returned { HAS_RETURNED } else { NOT_WANTED };
         let told = self.devices.withdraw(id, reason, &mut Host::new(execution, cx));
         let mut steps: Vec<Step> = told.into_iter().map(Step::Send).collect();
         steps.extend(self.owned.withdraw(id, reason, &Scene::new(&self.hearing, cx)));

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::scene::Host;
 use crate::fencing::devices::Devices;
-use crate::fencing::executor::{FenceExecutor, told};
+use crate::fencing::executor::{Circumstances, FenceExecutor, told};
 use crate::fencing::inquiry::{Inquiries, Surroundings};
 use crate::fencing::registry::Registry;
 use crate::fencing::{FenceOrder, outlook};
@@ -87,8 +87,13 @@ impl OwnDevices {
     }
 
     /// Uses a device.
-    pub fn order(&mut self, order: FenceOrder, splits: bool, host: &mut Host<'_>) -> Option<Body> {
-        self.executor.order(order, splits, &self.all, host.agents, host.now, host.out)
+    pub fn order(
+        &mut self,
+        order: FenceOrder,
+        circumstances: Circumstances,
+        host: &mut Host<'_>,
+    ) -> Option<Body> {
+        self.executor.order(order, circumstances, &self.all, host.agents, host.now, host.out)
     }
 
     /// Has the devices that have not begun leave an operation alone that nobody wants any more.

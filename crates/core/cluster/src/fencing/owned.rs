@@ -10,8 +10,11 @@ use super::scene::Scene;
 use crate::fencing::devices::Devices;
 use crate::fencing::owner::{FenceOperation, Next};
 use crate::fencing::walk::Verdict;
-use crate::fencing::{FenceHistory, FenceOrder, Offer, WATCHDOG_DEVICE};
+use crate::fencing::{DC_CLIENT, FenceHistory, FenceOrder, Offer, WATCHDOG_DEVICE};
 use crate::{AnyNode, Body, ExecutionStatus, FenceRecord, FenceRequest, FenceState, NodeId};
+
+/// The reason of a withdrawal.
+pub const HAS_RETURNED: &str = "the node has come back meanwhile";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Owned {
@@ -97,6 +100,12 @@ impl Owned {
     /// The owner's next step.
     pub fn go_on(&mut self, id: &str, scene: &Scene<'_>, devices: &Devices) -> Vec<Step> {
         let Some(operation) = self.operations.get_mut(id) else { return Vec::new() };
+        // the DC's withdrawal would come too late for a watchdog, which cannot be called off
+        let record = &operation.record;
+        let is_unused = record.client == DC_CLIENT && record.takes_down() && record.executor.is_none();
+        if is_unused && scene.members.id(&record.target).is_some() && !scene.is_about_latest_run(record) {
+            return self.withdraw(id, HAS_RETURNED, scene);
+        }
         let members = scene.present();
         let watchdog = scene.watchdog_wait(&operation.request.target, devices);
         let context = Context { devices, members: &members, watchdog, now: scene.now.monotonic };
