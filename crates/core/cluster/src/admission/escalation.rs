@@ -260,7 +260,7 @@ impl Escalation {
         for (host, resource, is_claimed) in open {
             let node = (situation.name)(host);
             let wait = if policy.is_reachable(host) {
-                Some(self.wait_on_reachable(situation, planned, host, resource))
+                situation.can_prove(host).then(|| self.wait_on_reachable(situation, planned, host, resource))
             } else {
                 situation.wait_on_absent(planned, host, resource, is_claimed)
             };
@@ -268,9 +268,7 @@ impl Escalation {
                 Some(wait) => {
                     wait.blocking(refusal.operation.clone(), &refusal.resource).add_to(&mut steps.waits)
                 }
-                None if situation.has_quorum
-                    && gate.members().iter().any(|it| gate.can_prove(*it, host, policy)) =>
-                {
+                None if situation.has_quorum && situation.can_prove(host) => {
                     steps.fencings.push((node, refusal.operation.clone(), refusal.resource.clone()));
                 }
                 // the wait for quorum, or for the absent cluster nodes, comes first
@@ -312,6 +310,11 @@ impl Escalation {
 }
 
 impl Situation<'_> {
+    /// False for a remote host while an absent cluster node, which may be connected to it, is not fenced.
+    pub fn can_prove(&self, host: &Host) -> bool {
+        self.gate.members().iter().any(|it| self.gate.can_prove(*it, host, self.policy))
+    }
+
     pub fn is_unmanaged(&self, host: &Host, resource: &str) -> bool {
         self.unmanaged.nodes.contains(&String::from(host.clone()))
             || self.unmanaged.resources.contains(resource)

@@ -129,7 +129,7 @@ impl Situation<'_> {
     ) -> Option<Wait> {
         if self.policy.is_reachable(host) {
             return Some(escalation.wait_on_reachable(self, planned, host, resource))
-                .filter(|it| !it.kind.ends_by_itself());
+                .filter(|it| !it.kind.ends_by_itself() && self.can_prove(host));
         }
         let node = (self.name)(host);
         let is_fenced = planned.graph.actions().filter_map(fencing_target).any(|it| node == *it);

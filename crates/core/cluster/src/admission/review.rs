@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use interlock::Host;
 use transition::{Action, Work};
 
-use super::Admission;
 use super::escalation::{Steps, pending_node};
+use super::{Admission, host};
 use crate::context::Context;
 use crate::dc::fencing_target;
 use crate::fencing::Fencing;
@@ -38,6 +39,7 @@ impl Admission {
             planned.remove(is_meant);
         }
         unfence_first(planned, fencing, cx);
+        self.fence_cluster_nodes_first(planned, fencing, cx);
         let scene = fencing.scene(cx);
         for target in
             BTreeSet::from_iter(planned.graph.actions().filter_map(fencing_target).map(NodeName::from))
@@ -78,6 +80,22 @@ impl Admission {
         }
         steps
     }
+
+    /// A fencing of a remote node that can prove nothing yet would have to be repeated after that of the lost cluster nodes.
+    fn fence_cluster_nodes_first(&mut self, planned: &mut Planned, fencing: &Fencing, cx: &mut Context) {
+        let targets = planned.graph.actions().filter_map(fencing_target);
+        let (remotes, nodes): (Vec<_>, Vec<_>) =
+            targets.filter_map(|it| cx.any_node(it)).map(|it| host(&it)).partition(Host::is_remote);
+        if remotes.is_empty() || nodes.is_empty() {
+            return;
+        }
+        let early: Vec<NodeName> = self.escalate(fencing, cx, |_, situation| {
+            let names = remotes.iter().filter(|it| !situation.can_prove(it)).map(situation.name);
+            names.filter(|it| !fencing.is_taking_down(it)).collect()
+        });
+        planned
+            .remove(|action| fencing_target(action).is_some_and(|it| early.iter().any(|name| *name == *it)));
+    }
 }
 
 fn fencing_withheld(node: &NodeName) -> Wait {
@@ -99,17 +117,20 @@ fn blocked_by(planned: &Planned, is_meant: impl Fn(&Action) -> bool) -> Vec<(Op,
     )
 }
 
-/// The remote or guest node of an operation that no member can carry out, because the cluster may not connect to it.
+/// The remote or guest node of an operation that no member can carry out, because the cluster may not connect to it or
+/// restart it.
 fn unmanaged_target(action: &Action, planned: &Planned, cx: &Context) -> Option<NodeName> {
     let node = action.node.as_ref().filter(|_| action.work() == Work::Operation)?;
     let host = planned.unmanaged_hosts.iter().find(|it| **it == *node.name)?;
-    cx.members().id(&action.executor()?.name).is_none().then(|| host.clone())
+    // a guest that cannot be restarted is not fenced either, so its stops would fail for ever
+    let has_failed = Op::of(action) == Op::Stop && cx.history().has_failed_connection(host);
+    (has_failed || cx.members().id(&action.executor()?.name).is_none()).then(|| host.clone())
 }
 
 /// Without a majority, an unfencing cancels the earlier storage fencings (K11). So a fencing is left to the plan after the
 /// unfencing, unless that has to wait for it (rule 4.56.6).
 fn unfence_first(planned: &mut Planned, fencing: &Fencing, cx: &Context) {
-    if cx.view().hosts.len() * 2 > cx.config().peers.len() {
+    if cx.members().ids().count() * 2 > cx.config().peers.len() {
         return;
     }
     let is_new_fencing =

@@ -32,7 +32,8 @@ impl Holds<'_> {
         let run = cx.members().latest_run(&AnyNode::Remote(name.to_owned()));
         let last = self.fences.iter().rfind(|it| it.target == name && it.merged_into.is_none());
         self.gate.is_closed(&interlock::Host::Remote(name.into()))
-            && !cx.history().is_connected(name)
+            // the failure of its connection is still to be reported; a new connection would have reopened the record
+            && (!cx.history().is_connected(name) || cx.has(Feature::RememberedEnds))
             && last.is_some_and(|it| it.state == FenceState::Done && it.takes_down() && it.is_about(run))
     }
 }
@@ -229,7 +230,9 @@ fn held_move(place: &Place, cx: &Context) -> Wait {
     let text = format!(
         "{what} on {node} until the next event: the scheduler would undo its last move without a new reason"
     );
-    let sticks = (!place.is_role).then(|| Remedy::Stickiness(base_name(resource).to_owned()));
+    // the container of a bundle has no settings of its own
+    let has_settings = cx.replica().has(&format!("//primitive[@id='{}']", base_name(resource)));
+    let sticks = (!place.is_role && has_settings).then(|| Remedy::Stickiness(base_name(resource).to_owned()));
     let remedies = sticks.into_iter().chain([Remedy::Release(base_name(resource).to_owned())]);
     let wait = Wait::new(WaitKind::HeldMove, &node, text, remedies.collect());
     wait.blocking(if place.is_role { Op::Demote } else { Op::Stop }, resource)

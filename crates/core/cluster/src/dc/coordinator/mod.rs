@@ -140,9 +140,7 @@ impl Coordinator {
     /// Something happened that may change what should be done (rule 4.33.2).
     pub fn trigger(&mut self, what: Trigger, cx: &Context) {
         self.series.clear();
-        if what.is_input() {
-            self.moves.forget(false);
-        }
+        self.moves.on_trigger(&what, cx);
         self.is_leave_overtaken |= matches!(what, Trigger::OperationFailed { .. })
             && self.runners.iter().any(|it| it.leave.is_some());
         self.runners.iter_mut().for_each(Runner::interrupt);

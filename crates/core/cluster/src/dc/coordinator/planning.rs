@@ -74,7 +74,7 @@ impl Coordinator {
                 *last,
                 facts,
             ));
-            self.moves.note(&planned.graph);
+            self.moves.note(&planned.graph, facts.cx);
             // only the newest transition knows all that has to happen before a node leaves
             self.runners.iter_mut().for_each(Runner::skip_shutdowns);
             self.runners.push(Runner::new(*last, planned, sets, because));

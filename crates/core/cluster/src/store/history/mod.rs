@@ -138,7 +138,14 @@ impl History {
         all.next().is_some_and(|(_, one)| one.works(name)) && all.next().is_none()
     }
 
-    /// The same, but the source of a move that has arrived does not count, though it is not stopped yet.
+    /// Whether a connection to a remote node has failed and is not stopped yet, and there is no other.
+    #[must_use]
+    pub fn has_failed_connection(&self, name: &str) -> bool {
+        let mut all = self.connections(name).peekable();
+        all.peek().is_some() && all.all(|(_, one)| !one.works(name))
+    }
+
+    /// Like [`History::is_connected`], but the source of a move that has arrived does not count, though it is not stopped yet.
     #[must_use]
     pub fn is_connected_after_move(&self, name: &str) -> bool {
         let mut all = self.connections(name).filter(|(_, one)| !one.has_sent(name));
