@@ -79,6 +79,7 @@ impl World {
         (host.active, host.promoted, host.processes) = Default::default();
         host.network.forget();
         self.falsely_fenced.remove(name);
+        self.falsely_cut_off.remove(name);
         self.note(name, "power off");
     }
 

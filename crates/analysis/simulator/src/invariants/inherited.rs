@@ -16,6 +16,7 @@ use crate::world::World;
 pub(super) fn excused(model: &Model<'_>) -> BTreeSet<String> {
     let dependencies = Dependencies::of(model);
     let mut excused = dependencies.dependents(clones_after_bundles(model));
+    excused.extend(members_with_other_attribute_target(model));
     // its restart is required and blocked, so what is ordered after it restarts in each transition
     for failed in failed_in_maintenance(model) {
         let own = [base_name(&failed.id)];
@@ -43,6 +44,19 @@ pub(crate) fn loops_for_failure_in_maintenance(world: &World) -> bool {
         let cib = node.cib();
         let model = plan(world, &cib).model;
         failed_in_maintenance(&model).next().is_some() && excused(&model).contains(base_name(resource))
+    })
+}
+
+/// The members of a group that cannot follow their predecessor onto a guest, because only one of the two compares its host.
+fn members_with_other_attribute_target<'a>(model: &'a Model<'_>) -> impl Iterator<Item = &'a str> {
+    let reads_host =
+        |it: &Resource| it.meta.get("container-attribute-target").is_some_and(|it| **it == *"host");
+    model.colocations.values().filter(|it| it.source.is_none()).filter_map(move |it| {
+        let (member, before) = (&model.resources[it.dependent], &model.resources[it.primary]);
+        let is_on_guest = before.active_on.iter().any(|node| model.nodes[*node].is_guest());
+        let is_member = member.parent.is_some_and(|it| model.resources[it].is_group());
+        (is_member && is_on_guest && reads_host(member) != reads_host(before))
+            .then_some(&*member.configured_id)
     })
 }
 

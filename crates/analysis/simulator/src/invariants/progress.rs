@@ -23,7 +23,7 @@ pub const NO_PROGRESS: &str = "no progress";
 /// Milliseconds for which a service may be overdue: one default `cluster-recheck-interval`, and time to act after it.
 pub const BOUND: u64 = 1_200_000;
 
-/// Those of one node, with its name: of one with quorum, if there is any.
+/// Those of one node, with its name: of one with quorum, if there is any. While the DC hangs, no other wait than that for it can end.
 pub fn waits_for_administrator(world: &World) -> Vec<(String, Wait)> {
     let awake = world.hosts.values().filter(|host| !world.bus.frozen.contains(&host.id));
     let Some(node) = world.quorate_node().or_else(|| awake.filter_map(|host| host.node.as_ref()).next())
@@ -31,10 +31,12 @@ pub fn waits_for_administrator(world: &World) -> Vec<(String, Wait)> {
         return Vec::new();
     };
     let status = node.status();
+    let does_dc_hang = status.dc.as_ref().is_some_and(|it| world.bus.frozen.contains(&world.id(it)));
     status
         .waits
         .into_iter()
         .filter(|it| !it.kind.ends_by_itself())
+        .filter(|it| !does_dc_hang || it.kind == WaitKind::FencingWithheld)
         .map(|it| (status.name.clone(), it))
         .collect()
 }
@@ -197,6 +199,9 @@ fn has_cause(world: &World, model: &Model<'_>, wait: &Wait, resource: &str) -> b
                 || (connection.into_iter().chain(connection.and_then(|it| model.resources[it].launcher)))
                     .any(|it| !model.resources[it].managed)
                     && world.connected_to(host).is_empty()
+                // it may be empty, but it could not be probed
+                || world.falsely_fenced.contains(host)
+                    && model.nodes.values().any(|it| *it.name == *host && it.maintenance)
         }
         WaitKind::PendingNode => world.host(host).node.is_none(),
         WaitKind::ProofFailed => world.agents.is_broken(world.id(host), host, resource, None),

@@ -13,9 +13,17 @@ pub fn broken_by(world: &World, id: NodeId, event: &Event) -> Option<String> {
     if !world.watch.needs_quorum || operation != "start" || !world.watch.exclusive.contains(resource) {
         return None;
     }
-    let since = world.hosts.get(&id)?.without_quorum_since?;
+    knows_of_its_loss(world, id).then(|| format!("{resource} is started by node{id}, which has no quorum"))
+}
+
+/// Whether the node has been without quorum for so long that no order from before can still be under way.
+pub(super) fn knows_of_its_loss(world: &World, id: NodeId) -> bool {
     let unheard = 4 * world.bus.delay + 100;
-    (since + unheard < world.time).then(|| format!("{resource} is started by node{id}, which has no quorum"))
+    world
+        .hosts
+        .get(&id)
+        .and_then(|it| it.without_quorum_since)
+        .is_some_and(|since| since + unheard < world.time)
 }
 
 /// Whoever is at rest shows in the CIB whether there is quorum.

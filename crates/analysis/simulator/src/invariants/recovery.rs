@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use cib::config::{Operation, Primitive, Resource, ResourceKind};
 use cib::rule::RuleInput;
 use cib::status::{MemberState, PeerState};
+use cib::value::{Role, Score};
 use cib::{Cib, base_name};
 use cluster::{FenceState, Node, Planner, SchedulerPlanner, Wait, WaitKind};
 use scheduler::model::Model;
@@ -143,6 +144,7 @@ pub fn services_run(world: &World) -> Result<(), String> {
         for (is_promotion, begin, state) in [(false, "start", "running"), (true, "promote", "promoted")] {
             let is_free = |host: &&str| is_promotion || !held.contains(&(id.to_owned(), (*host).to_owned()));
             let real = real_copies(world, id, is_promotion).filter(is_free).count();
+            let most = if is_bound_to_one_node(&planned.model, id) { 1 } else { most };
             let wanted = operations(&planned, id, begin).take(most).count();
             if real < wanted && !inherited::excused(&plan(world, &cib).model).contains(id) {
                 return Err(format!("a service lacks {state} copies: {id} has {real} of {wanted}"));
@@ -150,6 +152,18 @@ pub fn services_run(world: &World) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+/// Whether all instances have to be with one primitive. A new cluster's first plan ignores that if the primitive's node is not
+/// connected yet.
+fn is_bound_to_one_node(model: &Model<'_>, id: &str) -> bool {
+    let mut own = model.resources.iter().filter(|(_, it)| *it.configured_id == *id);
+    let top = own.next().map(|(own, _)| model.top_of(own));
+    model.colocations.values().any(|it| {
+        let is_for_all_roles = it.dependent_role == Role::Unknown && it.node_attribute.is_none();
+        let is_single = model.resources[model.top_of(it.primary)].is_primitive();
+        Some(it.dependent) == top && it.score == Score::INFINITY && is_for_all_roles && is_single
+    })
 }
 
 fn has_stacked_instances(world: &World) -> bool {

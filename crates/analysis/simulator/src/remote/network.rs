@@ -135,8 +135,13 @@ impl World {
     #[must_use]
     pub fn connected_to(&self, name: &str) -> Vec<String> {
         let Some(network) = self.remotes.get(name).map(|host| &host.network) else { return Vec::new() };
-        let clients = network.clients.range(LinkId(network.forgotten + 1)..).map(|(_, client)| client);
+        let is_closing = |link: &LinkId| {
+            network.packets.iter().any(|it| it.link == *link && matches!(it.event, LinkEvent::Closed(_)))
+        };
+        let clients = network.clients.range(LinkId(network.forgotten + 1)..);
         clients
+            .filter(|(link, _)| !is_closing(link))
+            .map(|(_, client)| client)
             .filter(|client| self.is_alive(client))
             .map(|client| self.hosts[&client.node].name.clone())
             .collect()

@@ -86,6 +86,10 @@ mod tests {
              primitive web Dummy op monitor interval=20s;primitive other Dummy op monitor interval=20s;\
              location l web 9: c;location m other 9: b;start;wait 10m;{events};"
         );
+        played_text(planner, &text)
+    }
+
+    fn played_text(planner: MakePlanner, text: &str) -> Player {
         let (beginning, steps) = parse(&text.replace(';', "\n"), &no_files).unwrap();
         let mut player = Player::new(&beginning, None);
         player.world = beginning.world(planner);
@@ -157,6 +161,21 @@ mod tests {
         let expected = "a stop without a cause, again and again: stop of web on c";
         let events = format!("standby a;after 10s {REPLAN};after 10s property is-managed=true");
         expect(|| Box::new(Misled(accuse_web)), &events, expected);
+    }
+
+    fn forget_notes(cib: &mut Cib) {
+        cib.status.nodes.iter_mut().for_each(|it| it.notes.clear());
+    }
+
+    #[test]
+    fn a_frozen_partition_may_not_stop_a_service_for_a_move() {
+        let text = "nodes a b c d;check all;primitive pdu stonith:fence_pdu params pcmk_host_list=a,b,c,d;\
+                    primitive web Dummy op monitor interval=20s;location l web 9: a;\
+                    property no-quorum-policy=freeze;start;wait 10m;split a b;location m web 99: b;";
+        let expected = "a stop without a cause, for a start that is refused: web";
+        let misled = played_text(|| Box::new(Misled(forget_notes)), text);
+        assert_eq!(misled.violations().first().map(String::as_str), Some(expected));
+        assert_eq!(played_text(super::super::planner, text).violations(), [""; 0]);
     }
 
     /// Asserts the kind of violation with a faulty planner, and that the real one has none.

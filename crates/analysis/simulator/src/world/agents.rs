@@ -326,7 +326,9 @@ impl World {
         }
         if let (Some(target), false, 0) = (&run.target, process.timed_out, process.code) {
             if self.agents.fence_lies {
-                self.falsely_fenced.extend(matches!(&*run.action, "off" | "reboot").then(|| target.clone()));
+                let survivor = matches!(&*run.action, "off" | "reboot").then(|| target.clone());
+                self.falsely_cut_off.extend(survivor.clone().filter(|_| run.agent == STORAGE_SWITCH));
+                self.falsely_fenced.extend(survivor);
             } else if run.agent == STORAGE_SWITCH {
                 self.ports_switched.push((target.clone(), format!("{} {}", run.device, run.action)));
             } else {

@@ -268,6 +268,7 @@ impl World {
         host.records = Records::default();
         (host.is_unfinished, host.watchdog) = (false, None);
         self.falsely_fenced.remove(name);
+        self.falsely_cut_off.remove(name);
         self.note(name, "power off");
         if self.losses_noticed_after == 0 {
             self.notice_loss(name);

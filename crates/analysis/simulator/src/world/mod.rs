@@ -105,6 +105,8 @@ pub struct World {
     pub ports_switched: Vec<(String, String)>,
     /// The hosts that a device has only claimed to take down, and that have had power ever since.
     pub(crate) falsely_fenced: BTreeSet<String>,
+    /// Those of them whose device only cuts off storage. Such a host is expected to live on, so nobody can notice the lie.
+    pub(crate) falsely_cut_off: BTreeSet<String>,
     /// Alert agents that nodes had run.
     pub alerts: Vec<(NodeId, AlertRun)>,
     /// What must never happen, and did.
@@ -157,6 +159,7 @@ impl World {
             oldest_release: BTreeSet::new(),
             ports_switched: Vec::new(),
             falsely_fenced: BTreeSet::new(),
+            falsely_cut_off: BTreeSet::new(),
             recorded: None,
             digest: None,
             calls: None,

@@ -358,8 +358,12 @@ impl Accounts {
         let node = daemon.node.as_ref()?;
         let (target, requester, cib) = (&*record.target, world.id(node.dc()?), node.cib());
         let was_ticket_lost = self.was_ticket_lost || has_lost_ticket(&cib);
-        let policy = cib.cluster_options(&RuleInput::at(world.now(0).local())).options.no_quorum_policy;
-        if policy == NoQuorumPolicy::Fence && daemon.without_quorum_since.is_some() {
+        let options = cib.cluster_options(&RuleInput::at(world.now(0).local())).options;
+        let (view, id) = (node.status().view, world.id(target));
+        let is_pending = view.hosts.contains(&id) && !view.members.contains(&id);
+        if options.no_quorum_policy == NoQuorumPolicy::Fence && daemon.without_quorum_since.is_some()
+            || options.node_pending_timeout > 0 && is_pending
+        {
             return None;
         }
         let is_repeat_allowed = self.has_migration
@@ -395,8 +399,10 @@ impl Accounts {
         let is_staying =
             |it: &&Host| self.hosts.get(&it.name).is_none_or(|account| account.leaving != Some(it.runs));
         let members = daemons(world).filter(|it| it.without_quorum_since.is_none()).filter(is_staying);
-        self.established.extend(members.map(|it| (it.id, it.runs)));
-        if is_held || model.nodes.values().any(|node| node.unclean) {
+        // a start of the cluster lasts until all nodes are present or fenced
+        let has_unclean = model.nodes.values().any(|node| node.unclean);
+        self.established.extend(members.filter(|_| !has_unclean).map(|it| (it.id, it.runs)));
+        if is_held || has_unclean {
             return;
         }
         (self.startup, self.has_migration, self.was_ticket_lost) = (None, false, false);

@@ -2,6 +2,7 @@
 
 mod failed_stops;
 mod fencings;
+mod moves;
 mod stops;
 
 use cluster::{AgentRun, Body, Event, NodeId};
@@ -17,6 +18,7 @@ pub struct Causes {
     pub(super) fencings: fencings::Accounts,
     stops: stops::Ledger,
     failed_stops: failed_stops::FailedStops,
+    optional_stops: moves::OptionalStops,
 }
 
 /// An injected bug may stop and fence at will; only the copies are counted then.
@@ -38,13 +40,19 @@ pub(super) fn learn(world: &mut World, id: NodeId, event: &Event) {
     update(world, |causes, world| {
         causes.stops.learn(world, id, &event.kind);
         causes.failed_stops.learn(world, id, &event.kind);
-        causes.fencings.learn(world, id, &event.kind)
+        let needless_stop = causes.optional_stops.learn(world, id, &event.kind);
+        causes.fencings.learn(world, id, &event.kind).or(needless_stop)
     });
 }
 
 impl Causes {
     pub(in crate::invariants) fn stopped_in_a_loop(&self) -> Option<&str> {
         self.stops.stopped_in_a_loop()
+    }
+
+    /// An administrator has removed the cause of such a loop, so its stops no longer count.
+    pub(crate) fn note_end_of_loop(&mut self) {
+        self.stops.forget_counts();
     }
 }
 

@@ -67,6 +67,10 @@ impl Ledger {
             .map(|((resource, ..), _)| resource.as_str())
     }
 
+    pub fn forget_counts(&mut self) {
+        self.stops.clear();
+    }
+
     /// True if the node's configuration has changed in more than maintenance.
     fn reread(&mut self, world: &World, id: NodeId) -> bool {
         let now = essence(world, id).unwrap_or_default();

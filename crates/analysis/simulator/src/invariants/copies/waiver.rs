@@ -24,7 +24,8 @@ pub(super) enum Waiver {
     RemoteWithoutDevice,
     /// Fencing has cut the host off from its storage, and left its processes running.
     StorageFenced,
-    /// A device has only claimed to fence this absent host, and no running daemon has heard it object.
+    /// A device has only claimed to fence this absent host, and no running daemon has heard it object. Or it has only claimed to
+    /// cut this host off from its storage.
     FalselyFenced,
     /// The copy is in a guest whose launcher has a waiver.
     Launcher,
@@ -189,8 +190,7 @@ impl Copies {
                 // with `check copies` alone, a lie shows what that check reports
                 world.watch.causes.is_some()
                     && world.falsely_fenced.contains(host)
-                    && is_absent
-                    && !has_objected(world, host),
+                    && (world.falsely_cut_off.contains(host) || is_absent && !has_objected(world, host)),
             ),
             (Waiver::Launcher, launcher.is_some_and(|launcher| waived.contains(launcher))),
         ];
