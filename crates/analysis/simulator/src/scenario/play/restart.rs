@@ -61,7 +61,7 @@ impl Player {
             {
                 exempt.insert(base_name(&it.resource).to_owned());
             }
-            if nodes.iter().any(|it| *it == status.name) {
+            if nodes.contains(&status.name) {
                 // a fencing ends with its owner, and is requested again
                 let pending = status.fencing.iter().filter(|it| it.state.is_pending());
                 exempt.extend(pending.map(|it| it.target.to_string()));
