@@ -37,6 +37,8 @@ impl Player {
             copy.rest();
             copy.outcome_since(self.world.time)
         });
+        // a change that no node has heard of is lost with the daemon that was asked, and its client gets an error
+        let is_change_lost = with.epochs == self.epochs() && without.epochs != with.epochs;
         let exempt = self.exempt(nodes);
         let surplus = |one: &Counts, other: &Counts| {
             let is_more = |(key, count): &(&(String, String), &usize)| {
@@ -45,8 +47,10 @@ impl Player {
             one.iter().find(is_more).map(|((_, what), _)| what.clone())
         };
         let added = surplus(&with.actions, &without.actions).map(|it| format!("adds an action: {it}"));
-        let lost =
-            || surplus(&without.results, &with.results).map(|it| format!("changes the result: no {it}"));
+        let lost = || {
+            let lost = surplus(&without.results, &with.results).filter(|_| !is_change_lost);
+            lost.map(|it| format!("changes the result: no {it}"))
+        };
         self.world.violations.extend(added.or_else(lost).map(|it| format!("a restart of the daemon {it}")));
     }
 
@@ -106,8 +110,13 @@ impl Player {
             .collect()
     }
 
+    /// Of the running daemons' configurations.
+    fn epochs(&self) -> BTreeSet<u64> {
+        self.world.hosts.values().filter_map(|host| Some(host.node.as_ref()?.cib().root.epoch)).collect()
+    }
+
     fn outcome_since(&self, time: u64) -> Outcome {
-        let (world, mut outcome) = (&self.world, Outcome::default());
+        let (world, mut outcome) = (&self.world, Outcome { epochs: self.epochs(), ..Outcome::default() });
         let count = |all: &mut Counts, subject: &str, what: String| {
             *all.entry((base_name(subject).to_owned(), what)).or_default() += 1;
         };
@@ -148,4 +157,5 @@ struct Outcome {
     actions: Counts,
     /// A restart must not lose any.
     results: Counts,
+    epochs: BTreeSet<u64>,
 }
