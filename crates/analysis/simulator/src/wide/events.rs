@@ -143,8 +143,11 @@ const LIES: &[&str] = &[
 ];
 
 /// Beginnings of a cluster whose nodes have no configuration on their disks.
-const LOADS: &[&str] =
-    &["start|load", "start node1|load|start MOST", "start node1|load|stop node1|start MOST|start node1"];
+const LOADS: &[&str] = &[
+    "start|load",
+    "start node1|load|try start MOST",
+    "start node1|load|stop node1|try start MOST|start node1",
+];
 
 /// What a seed has beside its kinds of faults.
 #[derive(Clone, Copy, PartialEq, Eq)]
