@@ -30,7 +30,7 @@ pub use secret::{
 };
 pub use session::{Rights, SESSION_HEADER, Session, SignIn};
 pub use shell::shell_word;
-pub use units::{UnitAction, UnitOnHost, UnitReport, UnitRequest};
+pub use units::{UnitAction, UnitDetails, UnitOnHost, UnitReport, UnitRequest};
 
 /// Path prefix of this version of the interface.
 pub const PREFIX: &str = "/v1";

@@ -69,4 +69,35 @@ pub struct UnitOnHost {
     pub prefix: Option<u8>,
     /// What has the address: an interface of the host, or a machine in that network.
     pub address_owner: Option<String>,
+    /// Missing if the host has release 0.4.0, or the unit is not loaded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub details: Option<Box<UnitDetails>>,
+}
+
+/// What the cluster has to know to run a unit.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(default)]
+pub struct UnitDetails {
+    /// The services that do the work of a wrapper, target or socket.
+    pub instances: Vec<String>,
+    /// The wrappers whose only instance it is.
+    pub wrappers: Vec<String>,
+    /// The sockets that have to move with it.
+    pub sockets: Vec<String>,
+    /// The units that would start it without the cluster; also itself, if it is enabled.
+    pub starters: Vec<String>,
+    /// A guard keeps them from doing so.
+    pub guarded: bool,
+    /// Why the cluster cannot control it, and what to do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fault: Option<String>,
+    /// systemd would not notice a crash. A check makes up for that, also if it is reported as the fault.
+    pub needs_check: bool,
+    /// The timeout that the cluster's start needs, in seconds.
+    pub start_timeout_s: u64,
+    /// The same for a stop.
+    pub stop_timeout_s: u64,
+    /// Its data directories on local disks.
+    pub local_data: Vec<String>,
 }
