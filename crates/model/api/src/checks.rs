@@ -34,6 +34,12 @@ pub struct HostChecks {
     /// The latest requests of `POST /v1/checks` that it has finished.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub done: Vec<u64>,
+    /// Information about the host that is not a problem.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+    /// Its listening sockets, if any resource is a systemd unit.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub listeners: Vec<Listener>,
     /// About the host as a whole.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub issues: Vec<HostIssue>,
@@ -56,6 +62,9 @@ pub struct ResourceChecks {
     /// What has to be as on the active node.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub items: Vec<ComparedItem>,
+    /// The name and version of each package of its programs, as the last `systole verify` has found them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub packages: Vec<(String, String)>,
     /// When it last started or stopped cleanly here, in seconds since the epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_ran: Option<i64>,
@@ -65,6 +74,22 @@ pub struct ResourceChecks {
     /// The interval of each recurring monitor, and the duration of its last run, in milliseconds.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub monitors: Vec<(u64, u64)>,
+}
+
+/// A listening socket of a host.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(default)]
+pub struct Listener {
+    /// With its protocol, such as `80/tcp`.
+    pub port: String,
+    /// An IP address, or `host` for one of the host's permanent addresses.
+    pub address: String,
+    /// The name of its process; empty if that is unknown.
+    pub program: String,
+    /// The resource whose unit has that process.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
 }
 
 /// A file, program or the like that is compared between hosts.
@@ -79,8 +104,8 @@ pub struct ComparedItem {
     /// It does not exist.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub missing: bool,
-    /// Arbitrary numbers for its content: as it is, and without comments and lines about single hosts. Two copies are the same if
-    /// either number is. Empty if the content is not compared.
+    /// Arbitrary numbers for its content: as it is, and with less and less of its layout, comments and lines about single hosts.
+    /// Two copies are the same if the numbers at any position are. Empty if the content is not compared.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub versions: Vec<u32>,
 }
@@ -167,7 +192,7 @@ pub struct CheckOrder {
 pub enum CheckAction {
     /// Nothing.
     Passive,
-    /// Call `validate-all`, and a probe where the resource is not active.
+    /// Run `validate-all`, the configuration tests, and a probe where the resource is not active.
     Agents,
     /// Forget failed starts, migrations and second copies.
     Clear,

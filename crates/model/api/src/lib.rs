@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 pub use change::{Change, ChangesQuery, Difference, DifferenceKind, Patches, Undo, encoded, plain};
 pub use checks::{
-    CheckAction, CheckOrder, CheckOrdered, Checks, ComparedItem, HostChecks, HostIssue, Impact,
+    CheckAction, CheckOrder, CheckOrdered, Checks, ComparedItem, HostChecks, HostIssue, Impact, Listener,
     ResourceChecks, StatusQuery,
 };
 pub use failover::{Failover, LossForecast, Recovery, Silence};

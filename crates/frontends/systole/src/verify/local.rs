@@ -39,6 +39,8 @@ pub(super) fn verify(arguments: &Arguments) -> Result<bool, Problem> {
         node: node.clone(),
         at: now.timestamp(),
         done: Vec::new(),
+        notes: Vec::new(),
+        listeners: Vec::new(),
         issues: output.issues,
         resources,
     };

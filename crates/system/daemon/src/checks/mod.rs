@@ -303,6 +303,8 @@ impl Checker {
             node: due.node.to_string(),
             at: self.checked_at,
             done: self.done.clone(),
+            notes: Vec::new(),
+            listeners: Vec::new(),
             issues,
             resources,
         };
