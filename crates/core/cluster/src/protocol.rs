@@ -99,6 +99,8 @@ pub enum Feature {
 
     /// The end of a maintenance revokes the proofs of disconnected remote hosts too, and never those of a host that has left.
     RevocationUntilDeparture,
+    /// [`crate::checks::Action::Service`].
+    ServiceChecks,
     /// Only changes by clients count as changes with quorum, and a blank configuration never wins a join round.
     OwnWritesDoNotWin,
     /// A daemon that survives its fencing cancels the proof; [`Body::FenceWasLate`] restores it.
@@ -140,6 +142,7 @@ impl Feature {
             | HostChecks => 4,
             // 0.5.0
             RevocationUntilDeparture
+            | ServiceChecks
             | OwnWritesDoNotWin
             | FalseFencingIsNoProof
             | RememberedEnds

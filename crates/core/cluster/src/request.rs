@@ -220,7 +220,7 @@ impl Request {
             Request::Shutdown { now: false } => "shutdown of this node".to_owned(),
             Request::Checks(CheckRequest::Order { action, subjects }) => {
                 let what = match action {
-                    Action::Passive => return None,
+                    Action::Passive | Action::Service => return None,
                     Action::Agents => "verification",
                     Action::Clear => "clearing of the past findings",
                     Action::Alerts => "a test of the alert",

@@ -45,6 +45,39 @@ pub struct HostChecks {
     pub issues: Vec<HostIssue>,
     /// One for each service and fence device.
     pub resources: Vec<ResourceChecks>,
+    /// The systemd units that it guards. Absent before 0.5.0, which has brought guards and service checks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub guards: Option<Vec<String>>,
+    /// The results of the requests in `done` with the action `service`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub trials: Vec<CheckTrial>,
+}
+
+/// One run of a service check, on request.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CheckTrial {
+    /// Of the request.
+    pub id: u64,
+    /// How it has ended.
+    pub result: TrialResult,
+    /// Why it has failed, or cannot run.
+    pub reason: String,
+}
+
+/// How a [`CheckTrial`] has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum TrialResult {
+    /// The service has answered well.
+    Passed,
+    /// It has answered badly, or not at all.
+    Failed,
+    /// The check cannot run on this host.
+    Unusable,
+    /// The unit is not active on this host.
+    Inactive,
 }
 
 /// One resource on one host.
@@ -198,6 +231,8 @@ pub enum CheckAction {
     Clear,
     /// Send a test event to the alerts.
     Alerts,
+    /// Run a service check once where a unit is active. The two subjects are the unit and the check.
+    Service,
 }
 
 /// The answer to a [`CheckOrder`].

@@ -106,6 +106,8 @@ pub enum Action {
     Agents,
     Clear,
     Alerts,
+    /// From level 5 on.
+    Service,
 }
 
 /// The DC has found too many copies of a resource.

@@ -163,6 +163,9 @@ impl Checks {
                 cx.send(Body::Checks(CheckMessage::Report { node: host, at: cx.now.epoch(), report }));
                 Reply::Done
             }
+            CheckRequest::Order { action: Action::Service, .. } if !cx.has(Feature::ServiceChecks) => {
+                unavailable("some nodes run a release before 0.5.0")
+            }
             CheckRequest::Order { action, subjects } => {
                 // unique also if two nodes are asked at once
                 let number = cx.now.epoch_ms.unsigned_abs() * 1000

@@ -43,6 +43,7 @@ pub(super) fn verify(arguments: &Arguments) -> Result<bool, Problem> {
         listeners: Vec::new(),
         issues: output.issues,
         resources,
+        ..HostChecks::default()
     };
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let mut facts = commands::health::facts(&configuration, &cib, None);

@@ -254,6 +254,15 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         .details("If false, others are not moved to keep this resource running."),
     option("fast-detection", Boolean, "false", "Run the monitor as soon as the service appears to have failed")
         .details("Watches its main processes, systemd unit, address or mount. Needs a recurring monitor. A restart by hand is then seen as a failure."),
+    option("unit-guard", Boolean, "false", "Let only the cluster start the systemd unit")
+        .details("On each node, systemd skips every other start, also at boot. 'systole service unguard' lifts that on one host."),
+    option("service-check", Text, "", "How to ask the service of a systemd unit as a client would").no_default()
+        .details("An HTTP or HTTPS URL, tcp:PORT or script:NAME. A start waits for it, and three failures in a row are a failed monitor."),
+    option("service-check-timeout", Duration, "3s", "How long the service check waits for an answer"),
+    option("service-check-wait", Duration, "60s", "How long a start waits for the service check to pass")
+        .details("The start's timeout also limits it."),
+    option("service-check-grace", Duration, "3s", "How long a service that does not answer its check may take to stop")
+        .details("Its processes are then killed. The stop's timeout also limits it."),
     option("accepted-findings", Text, "", "Findings that are intended for this resource").no_default()
         .details("A list of the keys that 'systole verify' and 'systole doctor' show. The cluster's decisions do not depend on it."),
     option(

@@ -65,6 +65,10 @@ pub(super) async fn order(caller: Caller, Sent(order): Sent<CheckOrder>) -> Answ
         CheckAction::Agents => Action::Agents,
         CheckAction::Clear => Action::Clear,
         CheckAction::Alerts => Action::Alerts,
+        CheckAction::Service if order.subjects.len() == 2 => Action::Service,
+        CheckAction::Service => {
+            return Err(Problem::new("invalid", 64, "the subjects must be a unit and a check").into());
+        }
     };
     match caller
         .ask(Request::Checks(CheckRequest::Order { action, subjects: order.subjects }), Some(ANSWER))
