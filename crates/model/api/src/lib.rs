@@ -21,8 +21,8 @@ use serde::{Deserialize, Serialize};
 
 pub use change::{Change, ChangesQuery, Difference, DifferenceKind, Patches, Undo, encoded, plain};
 pub use checks::{
-    CheckAction, CheckOrder, CheckOrdered, Checks, ComparedItem, HostChecks, HostIssue, Impact, Listener,
-    ResourceChecks, StatusQuery,
+    CheckAction, CheckOrder, CheckOrdered, CheckTrial, Checks, ComparedItem, HostChecks, HostIssue, Impact,
+    Listener, ResourceChecks, StatusQuery, TrialResult,
 };
 pub use failover::{Failover, LossForecast, Recovery, Silence};
 pub use secret::{
