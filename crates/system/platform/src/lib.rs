@@ -6,6 +6,7 @@ mod paths;
 pub mod process;
 pub mod program;
 pub mod requirements;
+pub mod unit;
 pub mod users;
 pub mod watchdog;
 pub mod zone;
