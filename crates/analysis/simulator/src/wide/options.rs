@@ -9,8 +9,18 @@ use random::Random;
 use super::cluster::{Cluster, Kind, Resource, pairs};
 
 /// Options that no seed sets, with the reason. Those that the cluster writes itself are exempt too.
-const EXEMPT: [(&[&str], &str); 7] = [
+const EXEMPT: [(&[&str], &str); 8] = [
     (&["agent-values", "accepted-findings"], "only commands read them"),
+    (
+        &[
+            "unit-guard",
+            "service-check",
+            "service-check-timeout",
+            "service-check-wait",
+            "service-check-grace",
+        ],
+        "the daemon reads them, not the node; machines::unit-guard and machines::service-check have them",
+    ),
     (&["interlock"], "warn gives up the guarantee that the seeds check"),
     (&["name", "id", "description"], "they only label an operation"),
     (&["fencing-loop-action"], "every node has to return at the end; tests/clusters/health.rs has it"),
