@@ -43,6 +43,8 @@ fi
 %postun
 link=/etc/systemd/system/multi-user.target.wants/%{unit}
 [ -e $link ] || rm -f $link
+# guards of units, whose target has gone with the package
+find /etc/systemd/system -name zz-systole-guard.conf -xtype l -delete 2>/dev/null || true
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %install

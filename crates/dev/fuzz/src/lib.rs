@@ -7,6 +7,7 @@
 //!
 //! `cargo xtask fuzz TARGET --seconds N` runs it for long; the tests replay the corpus and add a short run.
 
+mod check;
 pub mod corpus;
 pub mod cpu;
 pub mod crm;

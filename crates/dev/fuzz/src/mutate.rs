@@ -10,6 +10,7 @@ use random::Random;
 pub fn mutate(target: Target, parents: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
     let parent = random.pick(parents).cloned().unwrap_or_default();
     match target {
+        Target::Check => return crate::check::generate(random),
         Target::Crm => return crate::crm::mutate(parents, random),
         Target::Report => return crate::report::mutate(parents, random),
         _ => {}

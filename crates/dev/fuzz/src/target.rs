@@ -30,14 +30,16 @@ pub enum Target {
     Remote,
     /// The logs and scheduler inputs of a report, and the incidents in them.
     Report,
+    /// A service check.
+    Check,
 }
 
 /// What an input brought to light, as short texts without its own names.
 pub type Features = BTreeSet<String>;
 
 impl Target {
-    pub const ALL: [Target; 6] =
-        [Target::Xml, Target::Cib, Target::Plan, Target::Crm, Target::Remote, Target::Report];
+    pub const ALL: [Target; 7] =
+        [Target::Xml, Target::Cib, Target::Plan, Target::Crm, Target::Remote, Target::Report, Target::Check];
 
     pub fn name(self) -> &'static str {
         match self {
@@ -47,6 +49,7 @@ impl Target {
             Target::Crm => "crm",
             Target::Remote => "remote",
             Target::Report => "report",
+            Target::Check => "check",
         }
     }
 
@@ -62,6 +65,7 @@ impl Target {
             Target::Crm => crate::crm::feed(input),
             Target::Remote => feed_remote(input),
             Target::Report => crate::report::feed(input),
+            Target::Check => crate::check::feed(input),
         }
     }
 }

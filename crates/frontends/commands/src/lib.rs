@@ -39,6 +39,7 @@ pub mod remote_cib;
 mod replace;
 pub mod roll;
 pub mod service;
+pub mod service_guard;
 pub mod session;
 pub mod source;
 pub mod status;

@@ -107,7 +107,14 @@ pub fn remove_own_settings(document: &mut Document) {
     let is_own = |it: &xml::Element<'_>| {
         matches!(
             it.attr("name"),
-            Some("fast-detection" | "early-fencing" | "early-fencing-hurry" | "interlock")
+            Some(
+                "fast-detection"
+                    | "unit-guard"
+                    | "service-check"
+                    | "early-fencing"
+                    | "early-fencing-hurry"
+                    | "interlock"
+            )
         )
     };
     for pair in Vec::from_iter(document.root_element().descendants().filter(is_own).map(|it| it.id())) {

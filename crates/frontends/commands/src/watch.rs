@@ -134,8 +134,8 @@ impl Watch<'_> {
         self.until(|now| Ok(now.activity()))
     }
 
-    /// Has all hosts repeat their checks. Those that do not answer in time count as unchecked.
-    pub fn check_hosts(&mut self, action: CheckAction, subjects: Vec<String>) -> Result<Table, Problem> {
+    /// Sends an order to all hosts, and waits until they have finished it or the time is up. Gives its id.
+    pub fn order_checks(&mut self, action: CheckAction, subjects: Vec<String>) -> Result<u64, Problem> {
         let id = self.session.client()?.order_checks(&CheckOrder { action, subjects })?.id;
         let began = Instant::now();
         let waited = self.poll(|session| {
@@ -155,6 +155,12 @@ impl Watch<'_> {
                 .then(|| format!("the checks of {awaited}")))
         });
         waited.or_else(|problem| if problem.code == TIMEOUT { Ok(()) } else { Err(problem) })?;
+        Ok(id)
+    }
+
+    /// Has all hosts repeat their checks. Those that do not answer in time count as unchecked.
+    pub fn check_hosts(&mut self, action: CheckAction, subjects: Vec<String>) -> Result<Table, Problem> {
+        let id = self.order_checks(action, subjects)?;
         let mut live = self.session.client()?.status_with_checks()?;
         live.checks.iter_mut().for_each(|checks| checks.hosts.retain(|it| it.done.contains(&id)));
         Ok(crate::health::assess(&Configuration::new(self.session.cib()?), Some(&live))

@@ -33,6 +33,7 @@ mod replay;
 mod roll;
 mod schemas;
 mod service;
+mod service_guard;
 mod signals;
 mod simulate;
 mod status;

@@ -18,6 +18,8 @@ use view::why::Readiness;
 pub enum Command {
     /// Check a systemd unit on all nodes, and let the cluster run it
     Add(Add),
+    #[command(flatten)]
+    Guard(crate::service_guard::Command),
 }
 
 #[derive(Debug, clap::Args)]
@@ -60,8 +62,11 @@ impl Add {
     }
 }
 
-pub fn run(Command::Add(arguments): &Command) -> ExitCode {
-    crate::steps::finish("service add", add(arguments))
+pub fn run(command: &Command) -> ExitCode {
+    match command {
+        Command::Add(arguments) => crate::steps::finish("service add", add(arguments)),
+        Command::Guard(command) => crate::service_guard::run(command),
+    }
 }
 
 fn add(arguments: &Add) -> Result<(), Problem> {

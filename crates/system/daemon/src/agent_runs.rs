@@ -21,6 +21,7 @@ use crate::alerts::Admitted;
 use crate::operations::Operations;
 use crate::records::{Record, Records};
 use crate::remote::Links;
+use crate::units::Units;
 use crate::watchers::Watchers;
 
 /// Most bytes of an agent's output that the node is given: fence agents' lists are far shorter.
@@ -56,6 +57,7 @@ pub(crate) struct AgentRuns {
     links: Links,
     watchers: Arc<Watchers>,
     pub past: Arc<crate::checks::Record>,
+    pub units: Arc<Units>,
 }
 
 impl AgentRuns {
@@ -68,6 +70,7 @@ impl AgentRuns {
     ) -> AgentRuns {
         AgentRuns {
             watchers: Arc::new(Watchers::new(&agents, directory.to_owned(), results.clone())),
+            units: Arc::new(Units::new(agents.systemd.clone(), directory)),
             agents,
             links: Links::new(results.clone()),
             results,
@@ -134,15 +137,19 @@ impl AgentRuns {
         let cancelled = self.cancellable(operation.id);
         let (agents, results, records, cancels) =
             (self.agents.clone(), self.results.clone(), self.records.clone(), self.cancels.clone());
-        let (watchers, operations, past) =
-            (self.watchers.clone(), self.operations.clone(), self.past.clone());
+        let (watchers, operations, past, units) =
+            (self.watchers.clone(), self.operations.clone(), self.past.clone(), self.units.clone());
         tokio::spawn(async move {
             let (id, queued, run) = (operation.id, asked.elapsed(), run_of(&operation));
             let outcome = match &run {
                 Ok(run) => {
                     let process_list = watchers.prepare(&operation, run);
                     let outcome = if operation.interval == 0 && operation.action != Op::Monitor {
-                        operations.run(&agents, &operation, run, process_list).await
+                        units
+                            .change(run, Box::pin(operations.run(&agents, &operation, run, process_list)))
+                            .await
+                    } else if run.agent.class == agents::Class::Systemd {
+                        units.monitor(run, cancelled).await
                     } else {
                         run_monitor(&agents, run, Record::of(&operation), &records, cancelled).await
                     };

@@ -46,6 +46,7 @@ mod stalls;
 pub mod storage;
 mod supervisor;
 mod surroundings;
+mod units;
 mod watchdog;
 mod watchers;
 mod wire;

@@ -39,7 +39,7 @@ const LAST_WRITES_BEFORE_RESTART: Duration = Duration::from_secs(1);
 const JOINING: Duration = Duration::from_secs(10);
 
 /// Stack size of the node's thread, which runs the scheduler, in bytes.
-const NODE_STACK: usize = 16 << 20;
+pub(crate) const NODE_STACK: usize = 16 << 20;
 
 /// Runs the daemon until its node ends. Gives the process's exit code (0, or 100: stay down).
 pub fn run(config: DaemonConfig) -> Result<i32, DaemonError> {
@@ -142,7 +142,7 @@ async fn serve(
         tokio::spawn(load::report(results_in.clone()));
         tokio::spawn(shutdown::watch(commands_in.clone()));
     }
-    let past = executor.past.clone();
+    let (past, units) = (executor.past.clone(), executor.units.clone());
     tokio::spawn(executor.serve(orders));
     let (saves_in, storage) = crate::saving::start_storage(paths, results_in.clone(), journal.clone())?;
     let event_log =
@@ -163,7 +163,7 @@ async fn serve(
         engine: Some(engine.clone()),
         stored: Some(saves_in.progress()),
     };
-    tokio::spawn(crate::checks::serve(context.clone(), past, is_restart));
+    tokio::spawn(crate::checks::serve(context.clone(), past, units, is_restart));
     let handover = pulse::listen(&paths.runtime.join(handover::SOCKET)).map_err(unusable)?;
     tokio::spawn(handover::serve(handover, commands_in.clone()));
     let listener = api::listen(&paths.socket)

@@ -55,6 +55,8 @@ pub struct Facts {
     pub saved_nodes: Vec<String>,
     /// It rejoins by itself after a step of a roll, which releases up to 0.4.0 do not.
     pub rejoins: bool,
+    /// The systemd units that its configuration guards. Absent from releases up to 0.4.0, which have no guards.
+    pub guarded_units: Option<Vec<String>>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -135,6 +137,7 @@ pub fn gather(places: &Places, asked: &[String]) -> Facts {
     let version = corosync_version();
     Facts {
         rejoins: true,
+        guarded_units: Some(crate::operations::unit_guards::configured(places)),
         release: env!("CARGO_PKG_VERSION").to_owned(),
         clock: now(),
         clock_offset: 0,

@@ -10,6 +10,7 @@ pub mod qdevice;
 pub mod trust;
 mod turn;
 pub(crate) mod unit;
+pub(crate) mod unit_guards;
 
 use std::io;
 use std::os::unix::fs::MetadataExt;
@@ -59,6 +60,8 @@ pub fn perform(places: &Places, request: Request) -> Reply {
         Request::Certificate(job) => Ok(Answer::Content(qdevice::perform(places, job)?)),
         Request::Report { from, to, masks, with_logs } => report(places, &from, &to, &masks, with_logs),
         Request::OpenPorts => Ok(firewall::open().map_or(Answer::Done, Answer::Note)),
+        Request::GuardUnits(units) => Ok(unit_guards::install(places, &units)),
+        Request::Run(job @ Job::StopRemote) => units::run(places, job).map(|()| unit_guards::release(places)),
         Request::Run(job) => units::run(places, job).map(|()| Answer::Done),
         Request::SelfFencing { words } => self_fencing(places, &words),
         Request::AwaitOnline { seconds, seen } => {

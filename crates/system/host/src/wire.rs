@@ -74,6 +74,8 @@ pub enum Request {
     },
     PutBooth(Booth),
     FetchSecrets,
+    /// Guards these systemd units, and disables them at boot. From 0.5.0 on.
+    GuardUnits(Vec<String>),
     PutSecrets(Secrets),
     RemoveSecrets {
         resource: String,
@@ -353,6 +355,7 @@ impl fmt::Display for Request {
             Request::Run(Job::StartRemote) => "enable and start the remote daemon",
             Request::Run(Job::StopRemote) => "stop and disable the remote daemon, and remove its key",
             Request::FetchSecrets => "read the secret parameters",
+            Request::GuardUnits(_) => "let only the cluster start the guarded units",
             Request::RemoveSecrets { .. } => "remove a secret parameter",
             Request::PutSites(Some(_)) => "write the disaster-recovery configuration",
             Request::PutSites(None) => "remove the disaster-recovery configuration",

@@ -8,6 +8,7 @@ mod evidence;
 mod failover;
 mod findings;
 pub mod hosts;
+pub mod last_copy;
 mod pending;
 mod service;
 mod standby;

@@ -216,13 +216,15 @@ impl Tree {
         self.host_service()
     }
 
-    /// The service by which hosts reach each other, with what firewall and PAM must know of it.
+    /// The service by which hosts reach each other, with what firewall and PAM must know of it, and the guards of units.
     fn host_service(&self) -> Result<(), String> {
         let files = [
             ("packaging/systole-host.service", "lib/systemd/system/systole-host.service"),
             ("packaging/systole-console.service", "lib/systemd/system/systole-console.service"),
             ("packaging/logind.conf", "usr/lib/systemd/logind.conf.d/zz-systole.conf"),
             ("packaging/firewalld.xml", "usr/lib/firewalld/services/systole-host.xml"),
+            ("packaging/guard.conf", "usr/share/systole/guard.conf"),
+            ("packaging/guard-socket.conf", "usr/share/systole/guard-socket.conf"),
             ("packaging/pam", PAM),
         ];
         files.into_iter().try_for_each(|(from, to)| self.write(to, &self.read(from)?, 0o644))?;

@@ -28,16 +28,20 @@ pub(crate) fn renamed(now: &str, run: impl FnOnce() -> Result<ExitCode>) -> Resu
 impl Context<'_> {
     pub(crate) fn delete_resources(&self, ids: &[String], family: Family) -> Result<ExitCode> {
         let mut session = self.session()?;
+        let mut guarded = Vec::new();
         if session.is_live() {
             // what cannot be deleted is not stopped for it
             let tried =
                 |cib: &mut Configuration| resources::delete(cib, ids, family).map(|_| Told::default());
-            print_told(&self.checked(tried, &mut Configuration::new(session.cib()?), true)?);
+            let mut configuration = Configuration::new(session.cib()?);
+            guarded = commands::service_guard::guarded_units(&configuration, ids);
+            print_told(&self.checked(tried, &mut configuration, true)?);
             live::stop_before_delete(&mut session, ids, self.options.force)?;
         }
         let told = session
             .edit("pcs", |configuration: &mut Configuration| resources::delete(configuration, ids, family))?;
         print_told(&told);
+        commands::service_guard::warn_of_kept_guards(&mut session, &guarded);
         Ok(ExitCode::SUCCESS)
     }
 

@@ -59,6 +59,9 @@ fn addressed(fleet: &Fleet, hosts: Vec<String>) -> (bool, Vec<String>) {
 fn tell(answers: Answers, done: Option<&str>) -> ExitCode {
     let mut code = ExitCode::SUCCESS;
     for (host, answer) in answers {
+        if let Ok(Answer::Note(text)) = &answer {
+            text.lines().for_each(|line| eprintln!("{host}: {line}"));
+        }
         match (answer, done) {
             (Ok(_), Some(done)) => println!("{host}: {done}"),
             (Ok(_), None) => {}

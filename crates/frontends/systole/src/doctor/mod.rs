@@ -2,6 +2,7 @@
 
 mod catalog;
 mod fencing;
+mod guards;
 mod services;
 mod shutdown;
 
@@ -123,6 +124,7 @@ fn examine(mut source: Source) -> Result<Vec<Finding>, Problem> {
     found.extend(live.as_ref().and_then(|_| sbd_finding()));
     found.extend(live.iter().filter(|it| it.quorum.is_some()).filter_map(|_| shutdown::finding()));
     found.extend(mistakes(&configuration));
+    found.extend(guards::offer(&configuration).filter(|_| !source.is_pacemaker));
     for it in found.iter_mut().filter(|_| source.is_pacemaker) {
         let subject =
             it.command.strip_prefix("systole maintenance off ").map(|it| it.trim_end_matches(" --dry-run"));

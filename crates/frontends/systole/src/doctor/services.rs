@@ -64,6 +64,9 @@ fn risk(it: &health::Finding) -> Finding {
         ("failed-start" | "failed-promote" | "failed-migration", _) => {
             (54, "nothing shows that the cause was repaired")
         }
+        ("guard", _) => (47, "something else can start a second copy there"),
+        ("guard-left", _) => (47, "the unit cannot be started on that host"),
+        ("check-unusable", _) => (48, "a hung service would not be noticed"),
         ("second-copy", _) => (54, "two copies can damage the data, and the cause can recur"),
         ("alert" | "failed-alert", _) => (56, "events from that node are not reported"),
         (_, Some(api::Impact::Failed)) => (51, "it would not start there"),

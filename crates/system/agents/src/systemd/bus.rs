@@ -224,6 +224,25 @@ impl Bus {
         Ok((number("ExecMainCode").await?, number("ExecMainStatus").await?))
     }
 
+    /// A property of a service that is a text.
+    pub(super) async fn service_text(&self, path: &str, property: &str) -> Result<String, BusError> {
+        let message = self.call(path, PROPERTIES, "Get", &(SERVICE, property)).await?;
+        Ok(String::try_from(&message.body().deserialize::<Variant<'_>>()?)?)
+    }
+
+    /// Whether a service has a main process, and its stop leaves the others alone.
+    pub(super) async fn spares_children(&self, path: &str) -> Result<bool, BusError> {
+        let mode = self.service_text(path, "KillMode").await?;
+        let main = self.call(path, PROPERTIES, "Get", &(SERVICE, "MainPID")).await?;
+        Ok(matches!(&*mode, "process" | "none")
+            && u32::try_from(&main.body().deserialize::<Variant<'_>>()?)? != 0)
+    }
+
+    /// `whom`: `main`, `control` or `all`.
+    pub(super) async fn kill(&self, unit: &str, whom: &str) -> Result<(), BusError> {
+        self.manager("KillUnit", &(unit, whom, libc::SIGKILL)).await.map(drop)
+    }
+
     /// Object of the job that a unit has; `/` if none.
     pub(super) async fn job_of(&self, path: &str) -> Result<String, BusError> {
         let message = self.get(path, "Job").await?;

@@ -6,8 +6,10 @@
 //! but the operation that waits for it.
 
 mod bus;
+mod hung;
 pub mod logind;
 mod overrides;
+mod permits;
 mod sender;
 #[cfg(test)]
 mod sender_tests;
@@ -20,6 +22,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use platform::unit_guard::Guards;
 use tokio::sync::oneshot;
 
 use crate::process::wait_for;
@@ -55,6 +58,7 @@ struct Inner {
     bus: tokio::sync::Mutex<Option<Arc<Bus>>>,
     was_reached: AtomicBool,
     overrides: Overrides,
+    guards: Guards,
 }
 
 impl std::fmt::Debug for Systemd {
@@ -124,6 +128,7 @@ impl Systemd {
         Systemd(Arc::new(Inner {
             address: Some(address.to_owned()),
             overrides: Overrides::below(drop_ins),
+            guards: Guards::below(drop_ins),
             ..Inner::default()
         }))
     }
@@ -297,13 +302,14 @@ impl Systemd {
         Ok(outcome)
     }
 
-    /// Sets or removes the drop-in before a job. Gives the outcome if there is to be no job.
+    /// Sets or removes the drop-in and the permit before a job. Gives the outcome if there is to be no job.
     async fn prepare(&self, unit: &Unit, verb: Verb) -> Result<Option<Outcome>, BusError> {
         let look = |bus: Arc<Bus>| async move {
             let path = bus.load(unit.name()).await?;
-            Ok((bus.unit_text(&path, "LoadState").await?, bus.unit_text(&path, "Description").await?))
+            let name = permits::own_name(&bus, unit, &path).await?;
+            Ok((name, bus.unit_text(&path, "LoadState").await?, bus.unit_text(&path, "Description").await?))
         };
-        let ((load, description), overrides) = (self.retry(look).await?, &self.0.overrides);
+        let ((name, load, description), overrides) = (self.retry(look).await?, &self.0.overrides);
         let change = match (verb, load.as_str()) {
             (Verb::Start | Verb::Restart, "not-found") => {
                 return Ok(Some(missing(unit.kind(), Task::Job(verb))));
@@ -313,6 +319,7 @@ impl Systemd {
             (Verb::Stop, _) => overrides.remove(unit, &description),
             (Verb::Reload, _) => None,
         };
+        self.update_permit(&name, verb);
         if let Some(change) = change {
             self.retry(|bus| async move { overrides.publish(change, &bus).await }).await?;
         }
@@ -334,10 +341,15 @@ impl Systemd {
         let name = unit.name();
         let conditions_are_met =
             |bus: Arc<Bus>| async move { bus.conditions_are_met(&bus.load(name).await?).await };
+        let kind = |bus: Arc<Bus>| async move { bus.service_text(&bus.load(name).await?, "Type").await };
         let why = match self.exit_of(unit).await {
             // systemd forgets both the conditions and the exit status of a unit that has ended well
             how if was_active || self.retry(conditions_are_met).await? => {
                 format!("{} right after its start", how.as_deref().unwrap_or("ended by itself"))
+            }
+            _ if self.retry(kind).await.is_ok_and(|it| it == "oneshot") => {
+                "is a job that has ended (Type=oneshot), or a condition in its unit file is not met"
+                    .to_owned()
             }
             _ => "was not started, since a condition in its unit file is not met".to_owned(),
         };

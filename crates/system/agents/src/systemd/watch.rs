@@ -17,7 +17,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 impl Systemd {
     /// Returns the unit's new state; `None` if it cannot be watched, or is an inactive unit that the cluster has not started.
-    pub(crate) async fn wait_until_down(&self, kind: &str, on_active: impl FnOnce()) -> Option<String> {
+    pub async fn wait_until_down(&self, kind: &str, on_active: impl FnOnce()) -> Option<String> {
         let (unit, _rule) = (Unit::of(kind)?, MATCH_RULES.try_acquire().ok()?);
         // it may have failed since the monitor, which is long ago if systemd was away
         self.monitor(&unit)

@@ -17,6 +17,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use crate::agent_runs::evidence;
 use crate::alerts::Alerts;
 use crate::api::Context;
+use crate::units::Units;
 use child::Child;
 use record::Past;
 pub(crate) use record::Record;
@@ -42,6 +43,7 @@ const CALLS: usize = 4;
 struct Checker {
     context: Context,
     record: Arc<Record>,
+    units: Arc<Units>,
     child: Child,
     /// Until the cluster has one.
     own_key: String,
@@ -60,7 +62,7 @@ struct Checker {
 }
 
 /// Runs until the daemon ends. `is_restart`: it has taken over from another one.
-pub(crate) async fn serve(context: Context, record: Arc<Record>, is_restart: bool) {
+pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Units>, is_restart: bool) {
     let state = context.paths.state.clone();
     let stored = on_disk(move || Past::read(&state)).await.unwrap_or_default();
     record.with(|past| past.inherit(stored));
@@ -71,9 +73,11 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, is_restart: boo
     let (news, mut dues) = watch::channel(None);
     tokio::spawn(follow(context.clone(), news));
     tokio::spawn(send_evidence(context.clone(), record.clone()));
+    tokio::spawn(units.clone().serve(context.clone(), dues.clone()));
     let mut checker = Checker {
         context,
         record: record.clone(),
+        units: units.clone(),
         child: Child::default(),
         own_key: format!("{:020}-{}", record::now(), crate::setup::uuid()),
         key: String::new(),
@@ -90,6 +94,7 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, is_restart: boo
     loop {
         tokio::select! {
             changed = dues.changed() => if changed.is_err() { return },
+            () = units.changed.notified() => {}
             // a recovery goes first
             () = record.changed.notified() => drop(timeout(Duration::from_secs(2), ask(&checker.context, Request::WaitSettled)).await),
             () = sleep_until(checker.next_round.clamp(Instant::now() + Duration::from_secs(1), Instant::now() + TICK)) => {}
@@ -158,6 +163,9 @@ impl Checker {
             is_due = self.watched_sections().await != self.configuration;
         }
         self.key = key;
+        if !orders.is_empty() {
+            self.units.update().await;
+        }
         if is_due {
             self.round(due, false).await;
         }
@@ -224,6 +232,7 @@ impl Checker {
         let is_meant = |id: &str| order.subjects.is_empty() || order.subjects.iter().any(|it| it == id);
         match order.action {
             Action::Passive => {}
+            Action::Service => self.units.try_check(order).await,
             Action::Clear => self.record.with(|past| past.clear(is_meant)),
             Action::Agents => {
                 self.round(due, true).await;
@@ -307,7 +316,9 @@ impl Checker {
             listeners: Vec::new(),
             issues,
             resources,
+            ..HostChecks::default()
         };
+        self.units.add_to(&mut report);
         let text = serde_json::to_string(&report).unwrap_or_default();
         report.resources.iter_mut().for_each(|it| it.monitors.clear());
         if always || self.sent.as_ref() != Some(&report) {

@@ -88,7 +88,7 @@ fn read<T: PemObject>(setting: &str) -> Result<Vec<T>, String> {
 }
 
 #[expect(deprecated, reason = "the provider with post-quantum key exchange needs a C build of its own")]
-fn provider() -> Arc<CryptoProvider> {
+pub(crate) fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 

@@ -3,7 +3,7 @@
 //! What is said over them is the node's business (`cluster::remote`). A remote host that does not take what it is sent,
 //! or sends without end, holds up nobody else.
 
-mod certificates;
+pub(crate) mod certificates;
 mod gnutls;
 mod shared_key;
 mod stream;

@@ -73,7 +73,7 @@ async fn serve(config: &RemoteConfig) -> Result<i32, DaemonError> {
     let agents = Arc::new(crate::surroundings::agents(paths, &config.log, crate::surroundings::Role::Remote));
     let runs = AgentRuns::new(agents.clone(), inputs_in.clone(), &paths.running, None);
     let (_, known) = runs.inherit();
-    let past = runs.past.clone();
+    let (past, units) = (runs.past.clone(), runs.units.clone());
     tokio::spawn(runs.serve(jobs));
 
     let tools = api::listen(&paths.socket)
@@ -89,7 +89,7 @@ async fn serve(config: &RemoteConfig) -> Result<i32, DaemonError> {
         engine: None,
         stored: None,
     };
-    tokio::spawn(crate::checks::serve(context.clone(), past, false));
+    tokio::spawn(crate::checks::serve(context.clone(), past, units, false));
     tokio::spawn(api::serve(tools, context));
     tokio::spawn(relay::watch(cluster.clone(), journal.clone()));
     tokio::spawn(setup::forward_signals(commands_in));

@@ -62,6 +62,7 @@ pub fn add(
         }
     }
     inherited.into_iter().for_each(|action| plan.add(&new, action));
+    guard_units(&mut plan, &newcomer.name, looked);
     let others: Vec<String> = looked.keys().filter(|host| **host != newcomer.name).cloned().collect();
     spread(&mut plan, &others, &content, looked);
     if is_new {
@@ -79,6 +80,17 @@ pub fn add(
     }
     plan.then(&saved, Request::RestoreNode { node: newcomer.name.clone() });
     plan
+}
+
+/// Gives a new host the guards of the cluster, as a running node knows them if there is one.
+pub(super) fn guard_units(plan: &mut Plan, new: &str, looked: &Looked) {
+    let others = looked.iter().filter(|(host, facts)| *host != new && facts.guarded_units.is_some());
+    let units =
+        others.max_by_key(|(_, facts)| facts.manager_runs).and_then(|(_, it)| it.guarded_units.clone());
+    let is_able = looked.get(new).is_some_and(|it| it.guarded_units.is_some());
+    if let Some(units) = units.filter(|it| is_able && !it.is_empty()) {
+        plan.then(&[new.to_owned()], Request::GuardUnits(units));
+    }
 }
 
 /// The running hosts that have attributes of this node from a backup.

@@ -88,6 +88,7 @@ fn plan(name: &str, key: Secret, looked: &Looked) -> Plan {
     let mut plan = Plan::default();
     plan.then(&lacking, Request::Put { file: File::PacemakerKey, content: key, replaces: None });
     plan.then(&remote, Request::OpenPorts);
+    super::members::guard_units(&mut plan, name, looked);
     plan.then(&remote, Request::Run(Job::StartRemote));
     plan
 }

@@ -6,7 +6,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
 use crate::identity::Identity;
-use crate::wire::{Answer, File, Job, Reply};
+use crate::wire::{File, Job, Reply};
 use crate::{Places, files, units};
 
 /// Directories of the manager that are no state of a cluster.
@@ -36,7 +36,7 @@ pub fn leave(places: &Places, alone: bool) -> Reply {
         files::remove(&places.identity())?;
         Identity::load(places)?;
     }
-    Ok(Answer::Done)
+    Ok(super::unit_guards::release(places))
 }
 
 /// Moves all files of the cluster into one directory, which has those of one cluster only. `corosync.conf` goes first:

@@ -1,7 +1,6 @@
 //! The update script. It runs in a unit of its own, so it may upgrade and restart the host service.
 
 use std::io;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -30,11 +29,7 @@ struct Run {
 /// # Errors
 /// It is not a plain file name.
 pub fn check_name(name: &str) -> Result<String, String> {
-    let is_plain = |it: u8| it.is_ascii_alphanumeric() || b"._-".contains(&it);
-    match name.len() <= 100
-        && name.starts_with(|it: char| it.is_ascii_alphanumeric())
-        && name.bytes().all(is_plain)
-    {
+    match change::service_check::is_plain_name(name) {
         true => Ok(name.to_owned()),
         false => Err(format!("give the name of a file in {SCRIPTS}, without a path or arguments")),
     }
@@ -42,27 +37,13 @@ pub fn check_name(name: &str) -> Result<String, String> {
 
 /// The script's file. Only root may be able to change it, or any directory on the way to it.
 pub(super) fn find(places: &Places, name: &str) -> io::Result<PathBuf> {
-    let path = places.at(SCRIPTS).join(check_name(name).map_err(io::Error::other)?);
-    let missing = |_| {
-        let example = "/usr/share/systole/roll/update is an example";
-        io::Error::other(format!("{} does not exist ({example})", path.display()))
-    };
-    let file = path.canonicalize().map_err(missing)?;
-    let directory = places.at(SCRIPTS).canonicalize()?;
-    for part in file.ancestors().chain(directory.ancestors()) {
-        let data = part.metadata()?;
-        if data.uid() != 0 || data.mode() & 0o022 != 0 {
-            let text = "can be changed by other users than root: give it to root, and run 'chmod go-w' on it";
-            return Err(io::Error::other(format!("{} {text}", part.display())));
+    let found = platform::script::find(&places.at(SCRIPTS), &check_name(name).map_err(io::Error::other)?);
+    found.map_err(|error| match error.kind() {
+        io::ErrorKind::NotFound => {
+            io::Error::other(format!("{error} (/usr/share/systole/roll/update is an example)"))
         }
-    }
-    match file.metadata().is_ok_and(|it| it.is_file() && it.mode() & 0o100 != 0) {
-        true => Ok(file),
-        false => Err(io::Error::other(format!(
-            "{} is not an executable file: run 'chmod +x' on it",
-            path.display()
-        ))),
-    }
+        _ => error,
+    })
 }
 
 fn run_path(places: &Places) -> PathBuf {

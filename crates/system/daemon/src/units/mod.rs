@@ -1,0 +1,182 @@
+//! Guards and service checks of systemd units on this host (`docs/internals/units.md`).
+
+mod client;
+mod guards;
+mod last_copy;
+mod operations;
+mod state;
+mod tls;
+
+use std::path::Path;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::{Duration, Instant};
+
+use agents::Systemd;
+use api::{CheckTrial, HostChecks, TrialResult};
+use change::Configuration;
+use change::unit_settings::UnitSettings;
+use cluster::checks::{Due, Order};
+use cluster::{CibQuery, Client, Reply, Request};
+use tokio::sync::{Notify, watch};
+use tokio::time::timeout;
+
+use crate::agent_runs::lock;
+use crate::api::Context;
+use client::Failure;
+use state::States;
+
+/// How long it waits for the node or systemd, outside of an operation.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// The pauses between two updates of the guards. They begin short after a change, when units may still be stopping.
+const PAUSES: std::ops::Range<Duration> = Duration::from_secs(5)..Duration::from_secs(300);
+
+pub(crate) struct Units {
+    systemd: Systemd,
+    /// Nodes that share a machine do not own its units.
+    owns_host: bool,
+    /// From the first join on. Before that, this node's CIB may be an old one.
+    cluster: OnceLock<Arc<Cluster>>,
+    settings: Mutex<Vec<UnitSettings>>,
+    states: States,
+    guards: guards::Keeper,
+    trials: Mutex<Vec<CheckTrial>>,
+    /// There may be news for the host's report.
+    pub changed: Notify,
+}
+
+struct Cluster {
+    context: Context,
+    node: String,
+}
+
+impl Cluster {
+    async fn ask(&self, request: Request) -> Option<Reply> {
+        self.context.ask(Client::of_cluster(), request, Some(PATIENCE)).await.ok()
+    }
+
+    async fn query(&self, scope: Option<&str>) -> Option<String> {
+        match self
+            .ask(Request::Query(CibQuery { scope: scope.map(str::to_owned), ..CibQuery::default() }))
+            .await?
+        {
+            Reply::Xml(text) => Some(text),
+            _ => None,
+        }
+    }
+}
+
+impl Units {
+    /// `directory`: for what the next daemon has to know.
+    pub fn new(systemd: Systemd, directory: &Path) -> Units {
+        Units {
+            systemd,
+            owns_host: directory == platform::Paths::system().running,
+            cluster: OnceLock::new(),
+            settings: Mutex::default(),
+            states: States::open(directory),
+            guards: guards::Keeper::default(),
+            trials: Mutex::default(),
+            changed: Notify::new(),
+        }
+    }
+
+    /// Runs until the daemon ends.
+    pub async fn serve(self: Arc<Self>, context: Context, mut dues: watch::Receiver<Option<Due>>) {
+        let Some(due) = dues.wait_for(Option::is_some).await.ok().and_then(|it| it.clone()) else { return };
+        let cluster = self.cluster.get_or_init(|| Arc::new(Cluster { context, node: due.node.to_string() }));
+        tokio::join!(self.follow(cluster, dues), self.keep_last_copies(cluster));
+    }
+
+    async fn follow(&self, cluster: &Cluster, mut dues: watch::Receiver<Option<Due>>) {
+        let version = |due: &Option<Due>| due.as_ref().map(|it| it.stamp.configuration);
+        // hundreds of remote nodes would all fetch each new configuration
+        let rest = Duration::from_millis(if cluster.context.engine.is_some() { 250 } else { 5000 });
+        let mut pause = PAUSES.start;
+        loop {
+            let (seen, began) = (version(&dues.borrow()), Instant::now());
+            let is_settled = self.update().await == Some(true);
+            tokio::time::sleep((began.elapsed() * 10).clamp(rest, PAUSES.start)).await;
+            let changed = dues.wait_for(|it| version(it) != seen);
+            pause = match timeout(if is_settled { PAUSES.end } else { pause }, changed).await {
+                Ok(Ok(_)) => PAUSES.start,
+                Ok(Err(_)) => return,
+                Err(_) => (pause * 2).min(PAUSES.end),
+            };
+        }
+    }
+
+    /// Brings the host in line with the configuration. Returns whether all guards are as configured.
+    pub async fn update(&self) -> Option<bool> {
+        let cluster = self.cluster.get()?;
+        let configuration = self.read_settings(cluster).await?;
+        let is_settled = !self.owns_host
+            || self.guards.update(&configuration, &cluster.context.journal, &self.changed).await;
+        let settings = lock(&self.settings).clone();
+        for it in &settings {
+            self.run_new_check(it).await;
+        }
+        Some(is_settled)
+    }
+
+    async fn read_settings(&self, cluster: &Cluster) -> Option<Configuration> {
+        let text = cluster.query(Some("configuration")).await?;
+        // many clusters have no units, and need not parse each configuration again
+        let mut classes = text.split(" class=\"").skip(1);
+        let text =
+            if classes.all(|it| it.starts_with("ocf") || it.starts_with("stonith")) { "" } else { &text };
+        let configuration = Configuration::new(xml::Document::parse(&format!("<cib>{text}</cib>")).ok()?);
+        *lock(&self.settings) = UnitSettings::all(&configuration);
+        Some(configuration)
+    }
+
+    fn settings_of(&self, resource: &str) -> Option<UnitSettings> {
+        lock(&self.settings).iter().find(|it| it.resource == cib::base_name(resource)).cloned()
+    }
+
+    async fn is_active(&self, unit: &str) -> bool {
+        operations::is_ok(&self.systemd.run(unit, "monitor", PATIENCE, None).await)
+    }
+
+    /// A check counts once it has passed, so that is not left to the next monitor.
+    async fn run_new_check(&self, settings: &UnitSettings) {
+        let (state, Some(check)) = (self.states.get(&settings.resource), &settings.check) else { return };
+        if state.is_monitored && state.check != *check && self.is_active(&settings.unit).await {
+            let result = client::ask(check, &settings.unit, settings.times.timeout).await;
+            // a stop or a monitor may have come meanwhile
+            if self.states.get(&settings.resource) == state {
+                self.note(settings, &result);
+            }
+        }
+    }
+
+    /// Runs a check that need not be configured. The order's subjects are the unit and the check.
+    pub async fn try_check(&self, order: &Order) {
+        let [unit, check] = &order.subjects[..] else { return };
+        let times =
+            lock(&self.settings).iter().find(|it| it.unit == *unit).map(|it| it.times).unwrap_or_default();
+        let answer = match self.is_active(unit).await {
+            true => client::ask(check, unit, times.timeout).await.map(|()| TrialResult::Passed),
+            false => client::is_installed(check, times.timeout).await.map(|()| TrialResult::Inactive),
+        };
+        let (result, reason) = match answer {
+            Ok(result) => (result, String::new()),
+            Err(Failure::Unusable(reason)) => (TrialResult::Unusable, reason),
+            Err(Failure::Rejected(reason) | Failure::Unanswered(reason)) => (TrialResult::Failed, reason),
+        };
+        lock(&self.trials).push(CheckTrial { id: order.id, result, reason });
+    }
+
+    pub fn add_to(&self, report: &mut HostChecks) {
+        let mut trials = lock(&self.trials);
+        trials.retain(|it| report.done.contains(&it.id));
+        report.trials.clone_from(&trials);
+        self.guards.add_to(report);
+        for resource in &mut report.resources {
+            let check = self.settings_of(&resource.id).and_then(|it| it.check);
+            resource
+                .issues
+                .extend(check.and_then(|it| self.states.get(&resource.id).issue(&resource.id, &it)));
+        }
+    }
+}
