@@ -20,5 +20,6 @@ pub mod nets;
 mod report;
 pub mod run;
 pub mod target;
+mod unit;
 
 pub use target::Target;

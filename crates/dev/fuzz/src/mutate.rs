@@ -11,6 +11,7 @@ pub fn mutate(target: Target, parents: &[Vec<u8>], random: &mut Random) -> Vec<u
     let parent = random.pick(parents).cloned().unwrap_or_default();
     match target {
         Target::Check => return crate::check::generate(random),
+        Target::Unit => return crate::unit::generate(random),
         Target::Crm => return crate::crm::mutate(parents, random),
         Target::Report => return crate::report::mutate(parents, random),
         _ => {}

@@ -32,14 +32,24 @@ pub enum Target {
     Report,
     /// A service check.
     Check,
+    /// The properties of a systemd unit.
+    Unit,
 }
 
 /// What an input brought to light, as short texts without its own names.
 pub type Features = BTreeSet<String>;
 
 impl Target {
-    pub const ALL: [Target; 7] =
-        [Target::Xml, Target::Cib, Target::Plan, Target::Crm, Target::Remote, Target::Report, Target::Check];
+    pub const ALL: [Target; 8] = [
+        Target::Xml,
+        Target::Cib,
+        Target::Plan,
+        Target::Crm,
+        Target::Remote,
+        Target::Report,
+        Target::Check,
+        Target::Unit,
+    ];
 
     pub fn name(self) -> &'static str {
         match self {
@@ -50,6 +60,7 @@ impl Target {
             Target::Remote => "remote",
             Target::Report => "report",
             Target::Check => "check",
+            Target::Unit => "unit",
         }
     }
 
@@ -66,6 +77,7 @@ impl Target {
             Target::Remote => feed_remote(input),
             Target::Report => crate::report::feed(input),
             Target::Check => crate::check::feed(input),
+            Target::Unit => crate::unit::feed(input),
         }
     }
 }

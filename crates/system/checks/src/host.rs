@@ -27,6 +27,7 @@ pub(crate) struct Host {
     provided: BTreeSet<String>,
     network: Option<Network>,
     pub filter: Filter,
+    pub units: std::collections::BTreeMap<String, crate::unit_resources::Settings>,
 }
 
 /// Where a path leads.
@@ -59,6 +60,7 @@ impl Host {
                 ..SearchPath::default()
             },
             programs: std::env::split_paths(&path).filter(|it| it.is_absolute()).collect(),
+            units: wanted.units.clone(),
             storage: wanted.storage.clone(),
             provided: wanted.provided.clone(),
             filter: Filter { host_words: names.chain(addresses).collect() },
@@ -130,6 +132,10 @@ impl Host {
             }
             Err(error) => Place::Unreadable(error),
         }
+    }
+
+    pub fn is_on_storage(&self, path: &Path) -> bool {
+        matches!(self.find(path), Place::Storage)
     }
 
     /// A relative path is not checked: only the agent knows its base.

@@ -8,6 +8,7 @@ mod host;
 mod needs;
 mod network;
 pub mod table;
+mod unit_resources;
 mod units;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -62,6 +63,8 @@ pub struct Output {
 pub struct Checked {
     pub id: String,
     pub definition: String,
+    /// The full name of its systemd unit.
+    pub unit: Option<String>,
     pub issues: Vec<HostIssue>,
     /// Each with no digest or two. Their `versions` are empty.
     pub items: Vec<(ComparedItem, Vec<String>)>,
@@ -132,6 +135,7 @@ pub async fn run(input: Input) -> Result<Output, String> {
         });
         Checked {
             id: it.id,
+            unit: it.unit,
             definition: it.definition,
             issues: found.issues,
             items: items.collect(),

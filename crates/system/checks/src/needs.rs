@@ -10,8 +10,8 @@ use scheduler::state;
 use serde::{Deserialize, Serialize};
 use view::health::subjects::{self, Subjects};
 
-use crate::Input;
 use crate::table::{Kind, Table};
+use crate::{Input, unit_resources};
 
 /// One thing to look for.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,6 +45,7 @@ pub struct Call {
 pub(crate) struct Resource {
     pub id: String,
     pub definition: String,
+    pub unit: Option<String>,
     pub needs: Vec<Need>,
     /// An anonymous clone without promotion, which a start at boot cannot double.
     pub runs_everywhere: bool,
@@ -55,6 +56,8 @@ pub(crate) struct Resource {
 pub(crate) struct Wanted {
     pub resources: Vec<Resource>,
     pub alerts: Vec<Need>,
+    /// By the full name of the unit.
+    pub units: BTreeMap<String, unit_resources::Settings>,
     /// Directories in which the cluster mounts or links storage.
     pub storage: BTreeSet<PathBuf>,
     /// `devices` and `interfaces`, if resources create any.
@@ -98,9 +101,12 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
                 ..Need::new(row.kind, text, row.optional || has_default)
             });
         }
+        let unit = unit_resources::settings(&mut model, subject.checked);
+        wanted.units.extend(unit.clone());
         let top = &model.resources[model.top_of(id)];
         wanted.resources.push(Resource {
             id: subject.id.clone(),
+            unit: unit.map(|it| it.0),
             runs_everywhere: top.is_clone() && !top.promotable && !top.unique,
             definition: subjects::definition(&mut model, subject.checked),
             needs,

@@ -1,139 +1,134 @@
-//! What a systemd unit needs, and whether it starts at boot. Its files are read, because asking systemd would load it.
+//! What a systemd unit needs on this host, and what else starts it.
 
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::io;
 
-use agents::systemd::units::{DIRECTORIES, Unit, file_of};
-use api::{ComparedItem, HostIssue, Impact};
+use api::{ComparedItem, HostIssue, Impact, shell_word};
+use platform::unit::{Unit, has_systemd};
+use platform::unit_guard::{self, Guards};
 
-use crate::Found;
 use crate::config::{self, MAX_BYTES};
 use crate::host::Host;
 use crate::needs::Need;
 use crate::table::Kind;
+use crate::{Found, unit_resources};
 
 const CONFIG_ENDINGS: [&str; 9] =
     [".conf", ".cfg", ".cnf", ".ini", ".yaml", ".yml", ".toml", ".json", ".properties"];
 const SCRIPT_ENDINGS: [&str; 6] = [".py", ".sh", ".pl", ".rb", ".js", ".jar"];
 
+/// Asks systemd, and examines the answer. `None` if there is no such unit.
+fn with_unit(kind: &str, examine: impl FnOnce(&Unit) -> io::Result<Found>) -> Option<Found> {
+    let name = unit_resources::full_name(kind).filter(|_| has_systemd())?;
+    // until a reload, systemd may remember a unit whose file is gone
+    let exists = |it: &Unit| it.load() != "not-found" && it.files().first().is_none_or(|it| it.exists());
+    let found = Unit::inspect(&name).and_then(|it| exists(&it).then(|| examine(&it)).transpose());
+    found.unwrap_or_else(|error| {
+        let text = format!("systemd cannot be asked about {name} ({error})");
+        Some(Found::issue(HostIssue::new("unit", &name, Impact::Unknown, text, "run 'systole verify' again")))
+    })
+}
+
 /// `None` if there is no such unit.
 pub(crate) fn check(host: &Host, kind: &str) -> Option<Found> {
-    let unit = Unit::of(kind)?;
-    let name = unit.name();
-    let is_masked = |directory: &&str| {
-        fs::read_link(Path::new(directory).join(name)).is_ok_and(|it| it == Path::new("/dev/null"))
+    with_unit(kind, |unit| {
+        if unit.load() != "loaded" {
+            return Ok(Found::issue(not_loaded(unit, "the unit")));
+        }
+        let mut found = starters(unit, |it| it.ends_with(".socket") || host.units.contains_key(it))?;
+        found.issues.extend(unit.broken_requirements()?.iter().map(|it| not_loaded(it, "the required unit")));
+        found.issues.extend(unit_resources::issues(host, kind, unit)?);
+        found.items.push(definition(host, unit));
+        // without D-Bus the unit cannot be a resource, which its probe reports
+        for need in needs(unit, unit.required_paths().unwrap_or_default()) {
+            found.add(host.check(&need));
+        }
+        Ok(found)
+    })
+}
+
+fn not_loaded(unit: &Unit, role: &str) -> HostIssue {
+    let (name, word) = (unit.name(), shell_word(unit.name()));
+    let (state, fix) = match unit.load() {
+        "masked" => ("is masked", format!("systemctl unmask {word}")),
+        "not-found" => ("is not installed", "install it, and run 'systemctl daemon-reload'".to_owned()),
+        _ => ("cannot be loaded", format!("'systemctl status {word}' shows why")),
     };
-    if DIRECTORIES.iter().any(is_masked) {
-        let fix = format!("systemctl unmask {}", api::shell_word(name));
-        return Some(Found::issue(HostIssue::new(
-            "agent",
-            name,
-            Impact::Failed,
-            format!("the unit {name} is masked"),
-            fix,
-        )));
-    }
-    let file = file_of(&unit)?;
-    let mut found = at_boot(kind);
-    let files = std::iter::once(file.clone()).chain(drop_ins(name, &file));
-    let contents = Vec::from_iter(files.filter_map(|it| config::read(&it, MAX_BYTES).ok()));
-    let item = ComparedItem { kind: "unit".to_owned(), subject: name.to_owned(), ..ComparedItem::default() };
-    found.items.push((item, host.filter.digests(&contents, &[])));
-    let instance = name.split_once('@').and_then(|it| it.1.rsplit_once('.')).map_or("", |it| it.0);
-    for need in needs(&String::from_utf8_lossy(&contents.join(&b'\n')), instance) {
-        found.add(host.check(&need));
-    }
-    Some(found)
+    HostIssue::new("agent", name, Impact::Failed, format!("{role} {name} {state}"), fix)
 }
 
-/// Without those in `/run`, which the cluster writes where the unit runs.
-fn drop_ins(name: &str, file: &Path) -> Vec<PathBuf> {
-    let template = file.file_name().and_then(|it| it.to_str()).filter(|it| *it != name);
-    let mut found = std::collections::BTreeMap::new();
-    for directory in DIRECTORIES.iter().filter(|it| !it.starts_with("/run")) {
-        for unit in [Some(name), template].into_iter().flatten() {
-            for path in config::matching(&Path::new(directory).join(format!("{unit}.d")), "*.conf") {
-                found.entry(path.file_name().map(std::ffi::OsStr::to_owned)).or_insert(path);
-            }
-        }
-    }
-    found.into_values().collect()
-}
-
-/// An issue if the unit is enabled.
-pub(crate) fn at_boot(kind: &str) -> Found {
-    let Some(unit) = Unit::of(kind).filter(|it| file_of(it).is_some()) else { return Found::default() };
-    let name = unit.name();
-    let is_masked =
-        fs::read_link(Path::new(DIRECTORIES[0]).join(name)).is_ok_and(|it| it == Path::new("/dev/null"));
-    let targets = ["*.target.wants", "*.target.requires"]
+/// Its files, without the drop-ins that the cluster writes.
+fn definition(host: &Host, unit: &Unit) -> (ComparedItem, Vec<Vec<u8>>) {
+    let mut files = unit.files().into_iter();
+    let files = files
+        .next()
         .into_iter()
-        .flat_map(|it| config::matching(Path::new(DIRECTORIES[0]), it));
-    if is_masked || !targets.into_iter().any(|it| it.join(name).is_symlink()) {
-        return Found::default();
-    }
-    let text = format!("{name} is enabled, so it also starts at boot");
-    Found::issue(HostIssue::new(
-        "boot",
-        name,
-        Impact::Risk,
-        text,
-        format!("systemctl disable {}", api::shell_word(name)),
-    ))
+        .chain(files.filter(|it| !it.starts_with("/run") && !it.ends_with(unit_guard::FILE)));
+    let contents = Vec::from_iter(files.filter_map(|it| config::read(&it, MAX_BYTES).ok()));
+    let item =
+        ComparedItem { kind: "unit".to_owned(), subject: unit.name().to_owned(), ..ComparedItem::default() };
+    (item, host.filter.digests(&contents, &["Description", "Documentation"].map(str::to_owned)))
 }
 
-/// The values of a setting. An empty one resets the list.
-fn values<'a>(text: &'a str, name: &str) -> Vec<&'a str> {
-    let mut all = Vec::new();
-    for (_, value) in text.lines().filter_map(|it| it.split_once('=')).filter(|it| it.0.trim() == name) {
-        match value.trim() {
-            "" => all.clear(),
-            value => all.push(value),
-        }
-    }
-    all
+/// For a unit that runs the same server as an OCF agent.
+pub(crate) fn at_boot(kind: &str) -> Found {
+    let examine =
+        |unit: &Unit| if unit.load() == "loaded" { starters(unit, |_| false) } else { Ok(Found::default()) };
+    with_unit(kind, examine).unwrap_or_default()
 }
 
-fn needs(text: &str, instance: &str) -> Vec<Need> {
-    let text = text.replace("\\\r\n", " ").replace("\\\n", " ").replace("%i", instance);
-    let last = |name| values(&text, name).pop();
-    let mut all = Vec::new();
-    let mut add =
-        |kind, value: &str| all.push(Need::new(kind, value.trim_start_matches('-'), value.starts_with('-')));
-    let commands = [values(&text, "ExecStartPre"), values(&text, "ExecStart")].concat();
+fn starters(unit: &Unit, is_handled: impl Fn(&str) -> bool) -> io::Result<Found> {
+    let (name, mut found) = (unit.name(), Found::default());
+    for starter in unit.starters()? {
+        let disable = format!("systemctl disable {}", shell_word(&starter));
+        let (text, fix) = if starter == name {
+            (format!("{name} is enabled, so it also starts at boot"), disable)
+        } else if is_handled(&starter) || Guards::system().holds(name) {
+            continue;
+        } else {
+            let or_disable =
+                if starter.ends_with(".target") { String::new() } else { format!(", or run '{disable}'") };
+            (
+                format!("{starter} also starts {name}, at boot or later"),
+                format!("remove that dependency{or_disable}"),
+            )
+        };
+        found.issues.push(HostIssue::new("boot", &starter, Impact::Risk, text, fix));
+    }
+    Ok(found)
+}
+
+fn needs(unit: &Unit, required_paths: Vec<String>) -> Vec<Need> {
     // its paths are those of another root
-    if last("RootDirectory").or(last("RootImage")).is_some() {
+    if !unit.get("RootDirectory").is_empty() || !unit.get("RootImage").is_empty() {
         return Vec::new();
     }
-    for program in commands.iter().filter_map(|it| it.split_whitespace().next()) {
-        add(Kind::Program, program.trim_start_matches(['@', '+', '!', ':']).trim_matches('"'));
+    let commands = [unit.commands("ExecStartPre"), unit.commands("ExecStart")].concat();
+    let mut all =
+        Vec::from_iter(commands.into_iter().map(|it| Need::new(Kind::Program, it.program, it.may_fail)));
+    if unit.get("DynamicUser") != "yes" {
+        all.extend(
+            [(Kind::User, "User"), (Kind::Group, "Group")].map(|it| Need::new(it.0, unit.get(it.1), false)),
+        );
     }
-    if !cib::value::is_true(last("DynamicUser")) {
-        last("User").into_iter().for_each(|it| add(Kind::User, it));
-        last("Group").into_iter().for_each(|it| add(Kind::Group, it));
-    }
-    last("WorkingDirectory")
-        .into_iter()
-        .filter(|it| !is_volatile(it))
-        .for_each(|it| add(Kind::Directory, it));
-    values(&text, "EnvironmentFile")
-        .into_iter()
-        .filter(|it| !is_volatile(it))
-        .for_each(|it| add(Kind::Config, it));
-    let conditions = [values(&text, "ConditionPathExists"), values(&text, "AssertPathExists")].concat();
-    let arguments = commands.into_iter().chain(values(&text, "Environment")).chain(conditions);
-    for word in arguments
-        .flat_map(|it| it.split([' ', '\t', '=', '"', '\'', ';']))
-        .filter(|it| it.starts_with('/') && !is_volatile(it))
-    {
-        let is_key = [".key", ".pem", ".crt"].iter().any(|it| word.ends_with(it));
-        if CONFIG_ENDINGS.iter().any(|it| word.ends_with(it)) || word.starts_with("/etc/") && !is_key {
-            all.push(Need::new(Kind::Config, word, true));
-        } else if is_key || SCRIPT_ENDINGS.iter().any(|it| word.ends_with(it)) {
-            all.push(Need::new(Kind::File, word, true));
+    let directory = unit.get("WorkingDirectory");
+    let mut files =
+        vec![Need::new(Kind::Directory, directory.trim_start_matches('!'), directory.starts_with('!'))];
+    files.extend(
+        unit.environment_files().into_iter().map(|(path, optional)| Need::new(Kind::Config, path, optional)),
+    );
+    for path in unit.mentioned_paths().iter().chain(&required_paths) {
+        let is_key = [".key", ".pem", ".crt"].iter().any(|it| path.ends_with(it));
+        if CONFIG_ENDINGS.iter().any(|it| path.ends_with(it)) || path.starts_with("/etc/") && !is_key {
+            files.push(Need::new(Kind::Config, path, true));
+        } else if is_key
+            || SCRIPT_ENDINGS.iter().any(|it| path.ends_with(it))
+            || required_paths.contains(path)
+        {
+            files.push(Need::new(Kind::File, path, true));
         }
     }
-    all.retain(|it| !it.subject.contains(['%', '$', '~']));
+    all.extend(files.into_iter().filter(|it| !is_volatile(&it.subject)));
+    all.retain(|it| !matches!(&*it.subject, "" | "~"));
     all
 }
 
@@ -141,7 +136,7 @@ fn needs(text: &str, instance: &str) -> Vec<Need> {
 fn is_volatile(path: &str) -> bool {
     ["/run/", "/var/run/", "/tmp/", "/var/lib/", "/var/cache/", "/var/log/"]
         .iter()
-        .any(|it| path.trim_start_matches('-').starts_with(it))
+        .any(|it| path.starts_with(it))
 }
 
 #[cfg(test)]
@@ -150,9 +145,10 @@ mod tests {
 
     #[test]
     fn a_unit_names_its_programs_users_and_files() {
-        let text = "[Service]\nUser=web\nEnvironment=\"CONFIG=/etc/%i/a.cfg\" PID=/run/a.pid\nEnvironmentFile=-/etc/default/a\n\
-            ExecStart=/old\nExecStart=\nExecStart=+/usr/bin/python3 \\\n /opt/a.py --log /opt/a.log %t/x.conf\nExecStartPre=-/bin/try";
-        let found = needs(text, "one")
+        let text = "User=web\nEnvironment=CONFIG=/etc/one/a.cfg PID=/run/a.pid\nEnvironmentFiles=/etc/default/a (ignore_errors=yes)\n\
+            ExecStart={ path=/usr/bin/python3 ; argv[]=/usr/bin/python3 /opt/a.py --log /opt/a.log ; ignore_errors=no }\n\
+            ExecStartPre={ path=/bin/try ; argv[]=/bin/try ; ignore_errors=yes }";
+        let found = needs(&Unit::parse(text), Vec::new())
             .into_iter()
             .map(|it| format!("{} {}{}", it.kind.name(), it.subject, if it.optional { "?" } else { "" }));
         let wanted = [

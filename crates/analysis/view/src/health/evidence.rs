@@ -122,13 +122,16 @@ impl Evidence {
         let mut found = Vec::new();
         for (index, row) in table.services.iter().enumerate() {
             let is_enabled = services.get(index).is_none_or(Service::should_run);
-            let mut has_copy = false;
+            let (mut has_copy, mut about_unit) = (false, BTreeSet::new());
             for (node, issue) in
                 row.nodes.iter().flat_map(|(node, it)| it.issues.iter().map(move |it| (node, it)))
             {
                 let counts = match &*issue.kind {
                     // each of its nodes reports it
                     "second-copy" => !std::mem::replace(&mut has_copy, true),
+                    "control" | "local-data" | "socket" | "unit-timeout" => {
+                        is_enabled && is_in_service(run, node) && about_unit.insert(&issue.text)
+                    }
                     // the fail count is a finding already
                     "failed-start" | "failed-promote" if has_failures(run, &row.id, node) => false,
                     _ => {

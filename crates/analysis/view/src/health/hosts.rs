@@ -97,6 +97,13 @@ pub fn missing(kind: &str, subject: &str, impact: Impact) -> HostIssue {
     HostIssue::new(kind, subject, impact, text, fix)
 }
 
+/// The issue for a unit's data directory on a local disk.
+pub fn local_data(unit: &str, directory: &str) -> HostIssue {
+    let text = format!("{unit} keeps data in {directory} on a local disk, which will not move with it");
+    let fix = "share or replicate it, as the guides for DRBD, PostgreSQL and Galera show (docs/guides/service.md, \"Local data\")";
+    HostIssue::new("local-data", directory, Impact::Risk, text, fix)
+}
+
 /// What differs from the active node.
 fn differences(own: &[ComparedItem], active: &[ComparedItem], active_node: &str) -> Vec<HostIssue> {
     let compare = |it: &ComparedItem| {
@@ -171,6 +178,7 @@ impl Table {
                 issues.retain(|it| match &*it.kind {
                     // a cleanup says that it was repaired
                     "restart-loop" => has_failures(run, &subject.id, name),
+                    "local-data" => subjects.bound_to(index).is_none(),
                     "running" => {
                         subject.instances.iter().all(|it| !model.resources[*it].active_on.contains(&node))
                     }

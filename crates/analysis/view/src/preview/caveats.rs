@@ -110,7 +110,7 @@ impl Comparison<'_, '_> {
             names(BTreeSet::from_iter(promoted).into_iter())
                 .map(|it| format!("how long {it} itself needs to catch up and to accept clients; the estimates count only its agent")),
             names(new.map(|(id, _)| *id))
-                .map(|it| format!("whether {it} can start: no node has confirmed yet that the agent is installed and works")),
+                .map(|it| format!("whether {it} can start: {}", super::UNCONFIRMED_AGENT)),
             names(promotable.map(|(id, _)| *id))
                 .map(|it| format!("which promotion scores the agent of {it} sets after the start; a promotion may follow")),
             resumed.map(|it| format!("the state of {it} after maintenance; what has failed meanwhile will be recovered")),

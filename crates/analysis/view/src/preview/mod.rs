@@ -97,6 +97,9 @@ pub struct Preview {
     pub endless: bool,
 }
 
+/// How the entry of [`Preview::unknown`] about new resources ends.
+pub const UNCONFIRMED_AGENT: &str = "no node has confirmed yet that the agent is installed and works";
+
 /// What happens to one resource.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Service {

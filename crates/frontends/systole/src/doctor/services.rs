@@ -60,6 +60,9 @@ fn risk(it: &health::Finding) -> Finding {
     let kind = if let Cause::Host { issue, .. } = &it.cause { &*issue.kind } else { "" };
     let (number, why) = match (kind, it.cause.impact()) {
         ("boot", _) => (53, "it runs twice after the next boot"),
+        ("control" | "socket", _) => (43, "the cluster cannot reliably start, monitor or stop it"),
+        ("local-data", _) => (44, "after a move, clients get old data or none"),
+        ("unit-timeout", _) => (33, "a slow start fails, and a slow stop gets the node fenced"),
         ("slow-monitor", _) => (33, "one timeout restarts the service"),
         ("failed-start" | "failed-promote" | "failed-migration", _) => {
             (54, "nothing shows that the cause was repaired")

@@ -31,9 +31,7 @@ pub(super) async fn verify(agents: &Arc<Agents>, id: &str, call: &Call) -> Vec<H
     found.extend(validated.filter(|it| !is_valid(it)).map(|it| issue("validation", &it)));
     if let Some(probe) = if call.probe { run(agents, call, "monitor").await } else { None } {
         if is_running(&probe) {
-            let text = format!("{id} is running, but the cluster has not started it");
-            let fix = format!("check the data, stop it by hand, and run 'systole verify {id}'");
-            found.push(HostIssue::new("running", "", Impact::Outage, text, fix));
+            found.push(super::strays::issue(id));
         } else if (probe.status, probe.exit_code) != (Status::Done, exit_code::NOT_RUNNING)
             && found.is_empty()
         {

@@ -3,6 +3,7 @@
 mod calls;
 mod child;
 mod record;
+mod strays;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -301,6 +302,7 @@ impl Checker {
             self.record.with(|past| past.add_to(&mut it));
             resources.push(it);
         }
+        strays::add_to(&mut resources, &self.output.resources, &self.record).await;
         let mut issues = [self.output.issues.clone(), self.dead_links()].concat();
         let reported = BTreeSet::from_iter(issues.iter().map(|it| it.subject.clone()));
         let is_news = |it: &HostIssue| {

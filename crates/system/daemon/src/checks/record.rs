@@ -115,7 +115,7 @@ impl Resource {
             "monitor" => {
                 self.is_up = is_running(outcome);
                 if run.interval.is_zero() {
-                    return false;
+                    return self.is_up && !was_up;
                 }
                 let (timeout, runs) = self.monitors.entry(milliseconds(run.interval)).or_default();
                 *timeout = milliseconds(run.timeout);
@@ -314,6 +314,10 @@ impl Past {
             it.verified.take_if(|(_, then, _)| then != *present);
             true
         });
+    }
+
+    pub fn is_up(&self, id: &str) -> bool {
+        self.resources.get(id).is_some_and(|it| it.is_up)
     }
 
     /// Whether a failure has yet to be compared with the state of the host.
