@@ -38,11 +38,34 @@ pub(crate) fn restart(context: &Context<'_>, words: &[&str]) -> Result<ExitCode>
     let mut words = vec!["--restart", "--resource", id, "--timeout", &timeout];
     words.extend(node.into_iter().flat_map(|node| ["--node", node]));
     let ended = own::ask("crm_resource", &words);
+    report_new_failures(&configuration, &Outlook::current(&session.cib()?)?, id)?;
     if ended.code != 0 {
         return Err(ended.stderr.trim_end().into());
     }
     eprintln!("{id} successfully restarted");
     Ok(ExitCode::SUCCESS)
+}
+
+/// For `crm_resource`, a restart has also succeeded if the resource failed and was recovered elsewhere.
+fn report_new_failures(before: &Configuration, now: &Outlook, id: &str) -> Result<()> {
+    let (parts, earlier) =
+        (before.primitives(find(before, id)?), Outlook::current(&before.document)?.fail_counts);
+    let new = now.fail_counts.iter().filter(|it| {
+        parts.iter().any(|part| before.id(*part) == cib::base_name(&it.resource))
+            && it.count
+                > earlier
+                    .iter()
+                    .find(|old| old.resource == it.resource && old.node == it.node)
+                    .map_or(0, |old| old.count)
+    });
+    let nodes = Vec::from_iter(std::collections::BTreeSet::from_iter(new.map(|it| &*it.node))).join(", ");
+    if nodes.is_empty() {
+        return Ok(());
+    }
+    let active = now.active_on(id).join(", ");
+    let state =
+        if active.is_empty() { "it is stopped".to_owned() } else { format!("it is now active on {active}") };
+    Err(format!("the restart of {id} failed on {nodes}, and {state}: 'systole incidents' shows why").into())
 }
 
 fn find(configuration: &Configuration, id: &str) -> Result<NodeId> {
