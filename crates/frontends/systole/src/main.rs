@@ -122,7 +122,7 @@ enum Command {
     /// Put a resource, a node or the cluster in maintenance
     #[command(subcommand)]
     Maintenance(maintenance::Command),
-    /// Add a systemd unit as a service, with a floating address
+    /// Add, list, move and remove services
     #[command(subcommand)]
     #[command(after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120")]
     Service(service::Command),
@@ -193,7 +193,8 @@ impl Command {
             | Command::Internal(_)
             | Command::Classic(_) => Effect::Local,
             Command::Fence(fencing::Command::Setup(_)) => Effect::ChangesHostByPlan,
-            Command::Cluster(_) | Command::Restore(_) | Command::Service(_) => Effect::ChangesHostByPlan,
+            Command::Cluster(_) | Command::Restore(_) => Effect::ChangesHostByPlan,
+            Command::Service(command) => command.effect(),
             Command::Roll(_) | Command::Drain(_) | Command::Undrain(_) => Effect::StartsOrStopsNodes,
             Command::Host(arguments) => arguments.effect(),
             Command::Verify(arguments) => arguments.effect(),

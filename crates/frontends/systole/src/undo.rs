@@ -7,10 +7,11 @@ use change::Configuration;
 use change::undo::{Conflict, undo};
 use cib::patchset::Patchset;
 use commands::files::well_formed;
+use commands::service::remove::Removal;
 use commands::{Problem, Session, exit};
 
 use crate::history::{changes, title};
-use crate::{agent_values, trial};
+use crate::{agent_values, service, trial};
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -56,13 +57,19 @@ fn take_back(number: u64, options: &agent_values::Protection) -> Result<String, 
     })?;
     let (forward, backward) = (patch(&patches.forward)?, patch(&patches.backward)?);
     let origins = options.origins(&session.history());
-    let (is_changed, kept) = session.edit("systole", |configuration: &mut Configuration| {
+    let edit = |configuration: &mut Configuration| {
         let before = configuration.document.clone();
         let kept = undo(configuration, &forward, &backward, origins.as_ref())
             .map_err(|conflicts| refusal(number, &conflicts, later))?;
         let after = &configuration.document;
         Ok::<_, Problem>((before != *after, kept))
-    })?;
+    };
+    let removal = Removal::of(&Configuration::new(session.cib()?), edit)?;
+    let mut watch = service::watch(&mut session, service::STOP_WAIT);
+    let (is_changed, kept) = match removal.has_guard {
+        true => removal.carry_out(&mut watch, "systole", edit)?,
+        false => watch.session.edit("systole", edit)?,
+    };
     let what = format!("change {number} ({})", title(found));
     agent_values::report(&kept);
     if !is_changed && !kept.is_empty() {
@@ -71,7 +78,14 @@ fn take_back(number: u64, options: &agent_values::Protection) -> Result<String, 
             format!("{what} contains only values written by agents; nothing was changed"),
         ));
     }
-    Ok(if is_changed { format!("Undone: {what}") } else { format!("Nothing is left to undo of {what}") })
+    let left = String::from_iter(
+        removal.leftovers(&mut watch).iter().map(|it| format!("\n{}", commands::plain(it))),
+    );
+    Ok(if is_changed {
+        format!("Undone: {what}{left}")
+    } else {
+        format!("Nothing is left to undo of {what}")
+    })
 }
 
 fn patch(text: &str) -> Result<Patchset, Problem> {

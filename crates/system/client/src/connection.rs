@@ -80,6 +80,7 @@ pub(crate) struct Connection {
     pub(crate) session: Option<String>,
     /// What the history records instead of the command line, encoded.
     pub(crate) command: Option<String>,
+    pub(crate) invocation: Option<String>,
     /// See [`crate::Client::not_stored`].
     pub(crate) not_stored: Option<String>,
     /// It waits for the next daemon if this one restarts.
@@ -100,6 +101,7 @@ impl Connection {
             path: path.to_path_buf(),
             session: None,
             command: None,
+            invocation: None,
             not_stored: None,
             follows_restarts: false,
         })
@@ -191,7 +193,7 @@ impl Connection {
             if let Some(command) = self.command.clone().or_else(crate::command::line) {
                 request = request.header(api::COMMAND_HEADER, command);
             }
-            if let Some((name, value)) = crate::invocation::header() {
+            if let Some((name, value)) = crate::invocation::header(self.invocation.clone()) {
                 request = request.header(name, value);
             }
             if let Some(login) = crate::command::login() {

@@ -9,10 +9,14 @@ static CURRENT: Mutex<Option<String>> = Mutex::new(None);
 
 /// The writes from now on are one entry of the history. Servers never call this, so each of their writes is an entry.
 pub fn begin() {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos();
-    let id = std::env::var(VARIABLE).unwrap_or_else(|_| format!("{:x}-{now:x}", std::process::id()));
+    let id = std::env::var(VARIABLE).unwrap_or_else(|_| new_id());
     *CURRENT.lock().unwrap_or_else(PoisonError::into_inner) = Some(id);
     crate::unstored::reset();
+}
+
+pub(crate) fn new_id() -> String {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos();
+    format!("{:x}-{now:x}", std::process::id())
 }
 
 /// Makes a child process a part of the present command.
@@ -32,10 +36,10 @@ pub fn agent() -> Option<String> {
     resource.or_else(|| variable("CRM_alert_kind").map(|_| "an alert agent".to_owned())).or_else(drbd)
 }
 
-/// The name and value of the header for a write.
-pub(crate) fn header() -> Option<(&'static str, String)> {
+/// The name and value of the header for a write. `own` is the id of a connection that combines its writes.
+pub(crate) fn header(own: Option<String>) -> Option<(&'static str, String)> {
     match agent() {
         Some(agent) => Some((api::AGENT_HEADER, api::encoded(&agent))),
-        None => Some((api::INVOCATION_HEADER, api::encoded(&current()?))),
+        None => Some((api::INVOCATION_HEADER, api::encoded(&current().or(own)?))),
     }
 }

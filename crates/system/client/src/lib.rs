@@ -123,6 +123,11 @@ impl Client {
         self.connection.command = command::header(command);
     }
 
+    /// The writes of this client from now on are one entry of the history, also in a server.
+    pub fn combine_writes(&mut self) {
+        self.connection.invocation = Some(invocation::new_id());
+    }
+
     /// A summary of what this user may do.
     pub fn rights(&mut self) -> Result<api::Rights> {
         self.get("/rights", &[])

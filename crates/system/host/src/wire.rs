@@ -315,7 +315,7 @@ impl Request {
             Request::Run(Job::Start) => 15 * 60,
             Request::Run(_) | Request::Forget { .. } | Request::SelfFencing { .. } => 150,
             Request::Report { .. } | Request::Certificate(_) => 300,
-            Request::Unit { action: api::UnitAction::Stop, .. } => 240,
+            Request::Unit { action: api::UnitAction::Stop, .. } => 30 * 60,
             Request::AwaitOnline { seconds, .. } => seconds.saturating_add(30),
             _ => 60,
         })

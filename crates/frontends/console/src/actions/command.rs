@@ -123,12 +123,14 @@ fn command(wish: &Wish, mask: &Mask) -> Option<String> {
 fn add_service(answers: &[Pair]) -> String {
     let value = |name| change::value_of(answers, name).unwrap_or_default().to_owned();
     let address = [value("ip"), value("cidr_netmask")].join("/").trim_end_matches('/').to_owned();
-    let options = [("name", value("id")), ("ip", address), ("node", value("node"))];
+    let options =
+        [("name", value("id")), ("ip", address), ("node", value("node")), ("check", value("check"))];
     let options = options
         .iter()
         .filter(|it| !it.1.is_empty())
         .map(|(name, value)| format!(" --{name} {}", shell_word(value)));
-    format!("systole service add {}{}", shell_word(&value("unit")), String::from_iter(options))
+    let force = if cib::value::is_true(Some(&value("force"))) { " --force" } else { "" };
+    format!("systole service add {}{}{force}", shell_word(&value("unit")), String::from_iter(options))
 }
 
 fn setter(of: Owner, id: &str) -> String {

@@ -23,6 +23,7 @@ use std::time::Duration;
 use api::Operation;
 use commands::fencing::observer::{Observer, VANISHES_WITHIN};
 use commands::service::Plan;
+use commands::service::remove::Removal;
 use commands::watch::Watch;
 use commands::{Problem, Session};
 
@@ -91,13 +92,19 @@ pub fn apply(
     tracing::info!(user = account.user, command, "a change is requested");
     client.set_command(&command);
     if let Some(plan) = work_on_hosts(&scene, wishes, &mut client)? {
-        let mut watch = Watch {
-            session: &mut Session::of(client),
-            timeout: ADDRESS_START,
-            say: &|_| {},
-            guard: &|_| Ok(()),
-        };
-        return plan.carry_out(&mut watch, CLIENT).map(|()| None);
+        return with_watch(client, ADDRESS_START, |watch| {
+            let warnings = plan.try_out(watch)?;
+            plan.carry_out(watch, CLIENT).map(|()| warnings)
+        });
+    }
+    if let [wish @ Wish::Undo { .. }] = wishes {
+        let edit = |it: &mut change::Configuration| edit::edit(it, wish, cluster);
+        let removal = Removal::of(&scene.configuration, edit)?;
+        if removal.has_guard {
+            return with_watch(client, LONGEST_JOB, |watch| {
+                removal.carry_out(watch, CLIENT, edit).map(|_| removal.leftovers(watch))
+            });
+        }
     }
     configure(cluster, &scene, wishes, &mut client)?;
     let warning = client.not_stored().map(str::to_owned);
@@ -113,6 +120,17 @@ pub fn apply(
         });
     }
     operated.map(|()| warning)
+}
+
+/// For work that waits for the cluster between its steps. Gives its warnings as one text.
+fn with_watch(
+    client: client::Client,
+    timeout: Duration,
+    work: impl FnOnce(&mut Watch<'_>) -> Result<Vec<String>, Problem>,
+) -> Result<Option<String>, Problem> {
+    let warnings =
+        work(&mut Watch { session: &mut Session::of(client), timeout, say: &|_| {}, guard: &|_| Ok(()) })?;
+    Ok((!warnings.is_empty()).then(|| warnings.join("\n")))
 }
 
 /// The plan of a new service, if it needs more than a change of the configuration.

@@ -7,7 +7,7 @@ mod servers;
 mod service;
 mod storage;
 
-pub use service::{SERVICE, service_parts};
+pub use service::{SERVICE, UnitNeeds, service_parts};
 
 use crate::Wizard;
 

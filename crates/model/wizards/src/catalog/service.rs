@@ -1,6 +1,7 @@
 //! A systemd unit with the recommended settings, for `systole service add` and the console.
 
 use change::Change;
+use change::unit_settings::{CHECK, GUARD};
 
 use crate::parts::{ID, IP, NETMASK, address, optional, pairs, primitive, required};
 use crate::{Answers, Category, Kind, Wizard};
@@ -31,22 +32,60 @@ pub static SERVICE: Wizard = Wizard {
             Kind::Text,
             "node on which it starts or keeps running; copies on other nodes are stopped",
         ),
+        optional(
+            "check",
+            Kind::Text,
+            "URL, TCP port or script that shows whether clients are served, such as http://localhost/",
+        ),
+        optional(
+            "force",
+            Kind::YesNo,
+            "add it even if the cluster cannot control the unit, or the check fails",
+        ),
     ],
     example: &[("id", "charts"), ("unit", "grafana-server"), ("ip", "192.0.2.11")],
-    make: |answers| <[_; 2]>::from(service_parts(answers)).concat(),
+    make: |answers| <[_; 2]>::from(service_parts(answers, &UnitNeeds::default())).concat(),
 };
 
-/// The changes for the address and its group, and those for the unit. The first can be made without the second.
-pub fn service_parts(answers: &Answers) -> (Vec<Change>, Vec<Change>) {
-    let (id, unit) = (answers.get("id"), answers.get("unit").trim_end_matches(".service"));
-    let unit = primitive(id, &format!("systemd:{unit}")).times("100s", "100s", "10s", "100s").change();
+/// The shortest timeout of a unit's operations, in seconds, as in `pcs`.
+const MIN_TIMEOUT: u64 = 100;
+
+/// What the hosts have reported about the unit.
+#[derive(Debug, Default)]
+pub struct UnitNeeds {
+    pub start_timeout_s: u64,
+    pub stop_timeout_s: u64,
+    pub sockets: Vec<String>,
+}
+
+/// The changes for the address and its group, and those for the units. The first can be made without the second.
+pub fn service_parts(answers: &Answers, needs: &UnitNeeds) -> (Vec<Change>, Vec<Change>) {
+    let (id, group) = (answers.get("id"), format!("{}-group", answers.get("id")));
+    let [start, stop, monitor] =
+        [needs.start_timeout_s, needs.stop_timeout_s, 0].map(|it| format!("{}s", it.max(MIN_TIMEOUT)));
+    let unit = |id: &str, name: &str| {
+        primitive(id, &format!("systemd:{name}")).times(&start, &stop, "10s", &monitor).meta(GUARD, "true")
+    };
     let settings =
         |resource: &str| Change::SetMeta { resource: resource.to_owned(), values: pairs(&SETTINGS) };
-    if !answers.has("ip") {
-        return (Vec::new(), vec![unit, settings(id)]);
-    }
-    let (first, group) = (format!("{id}-address"), format!("{id}-group"));
     let join =
         |member: &str| Change::Group { id: group.clone(), members: vec![member.to_owned()], beside: None };
-    (vec![address(&first, answers).change(), join(&first), settings(&group)], vec![unit, join(id)])
+    let mut units = Vec::new();
+    for (number, socket) in (1..).zip(&needs.sockets) {
+        let id = if number == 1 { format!("{id}-socket") } else { format!("{id}-socket{number}") };
+        // a socket may go down with its service, just before the cluster stops it
+        units.extend([unit(&id, socket).meta("fast-detection", "false").change(), join(&id)]);
+    }
+    let service = unit(id, answers.get("unit").trim_end_matches(".service"));
+    units.push(
+        if answers.has("check") { service.meta(CHECK, answers.get("check")) } else { service }.change(),
+    );
+    let has_group = answers.has("ip") || !needs.sockets.is_empty();
+    units.extend(has_group.then(|| join(id)));
+    if !answers.has("ip") {
+        units.push(settings(if has_group { &group } else { id }));
+        return (Vec::new(), units);
+    }
+    let first = format!("{id}-address");
+    (vec![address(&first, answers).change(), join(&first), settings(&group)], units)
 }

@@ -1,11 +1,12 @@
 //! A user's systemd unit, before the cluster takes it over.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
-use api::{UnitAction, UnitOnHost};
+use api::{UnitAction, UnitDetails, UnitOnHost};
 use platform::drop_in;
+use platform::unit::{Fault, Unit};
+use platform::unit_guard::Guards;
 
 use crate::program::output;
 
@@ -44,13 +45,6 @@ pub fn full_name(unit: &str) -> io::Result<String> {
     Ok(format!("{name}.{kind}"))
 }
 
-/// Properties of a unit.
-pub(crate) fn show(unit: &str, names: &str) -> io::Result<BTreeMap<String, String>> {
-    let text = output(&["systemctl", "show", "--property", names, "--", unit])?;
-    let pairs = text.lines().filter_map(|line| line.split_once('='));
-    Ok(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect())
-}
-
 /// Does it, and gives the state afterwards.
 pub(super) fn perform(unit: &str, action: UnitAction) -> io::Result<UnitOnHost> {
     let unit = full_name(unit)?;
@@ -64,26 +58,37 @@ pub(super) fn perform(unit: &str, action: UnitAction) -> io::Result<UnitOnHost> 
         }
         UnitAction::Stop => _ = output(&["systemctl", "stop", "--", &unit])?,
     }
-    let mut state = inspect(&unit)?;
-    full_name(&state.name)?;
-    let triggers = show(&unit, "TriggeredBy")?.remove("TriggeredBy").unwrap_or_default();
-    let is_armed = |it: &&str| inspect(it).is_ok_and(|it| it.active || it.enabled);
-    state.triggers = triggers.split_whitespace().filter(is_armed).map(str::to_owned).collect();
-    Ok(state)
+    let unit = Unit::inspect(&unit)?;
+    full_name(unit.name())?;
+    let details = (unit.load() == "loaded").then(|| details(&unit)).transpose()?;
+    let mut triggers = unit.list("TriggeredBy");
+    triggers.retain(|name| details.iter().any(|it| it.starters.contains(name)));
+    Ok(UnitOnHost {
+        name: unit.name().to_owned(),
+        load: unit.load().to_owned(),
+        active: unit.is_active(),
+        enabled: unit.is_enabled(),
+        triggers,
+        details: details.map(Box::new),
+        ..UnitOnHost::default()
+    })
 }
 
-fn inspect(unit: &str) -> io::Result<UnitOnHost> {
-    let mut found = show(unit, "Id,LoadState,ActiveState")?;
-    let mut take = |name: &str| found.remove(name).unwrap_or_default();
-    let name = take("Id");
-    // unlike the property, this knows about init scripts; of an alias it says only that it is one
-    let at_boot = output(&["systemctl", "is-enabled", "--", &name]).unwrap_or_default();
-    Ok(UnitOnHost {
-        name,
-        load: take("LoadState"),
-        active: !matches!(&*take("ActiveState"), "inactive" | "failed" | ""),
-        enabled: at_boot.lines().any(|line| line == "enabled"),
-        ..UnitOnHost::default()
+fn details(unit: &Unit) -> io::Result<UnitDetails> {
+    let names = |units: Vec<Unit>| units.iter().map(|it| it.name().to_owned()).collect();
+    let [start_timeout_s, stop_timeout_s] = unit.operation_timeouts().map(|it| it.as_secs());
+    let fault = unit.fault();
+    Ok(UnitDetails {
+        instances: if unit.get("Accept") == "no" { unit.list("Triggers") } else { unit.instances() },
+        wrappers: names(unit.wrappers()?),
+        sockets: names(unit.sockets()?),
+        starters: unit.starters()?,
+        guarded: Guards::system().holds(unit.name()),
+        needs_check: fault.as_ref().map_or(unit.is_oneshot(), |it| *it == Fault::Untracked),
+        fault: fault.map(|it| format!("{}; {}", it.text(), it.fix())),
+        start_timeout_s,
+        stop_timeout_s,
+        local_data: unit.local_data(&|_| false).iter().map(|it| it.display().to_string()).collect(),
     })
 }
 
@@ -93,7 +98,7 @@ fn disable(unit: &str) -> io::Result<()> {
     // the file itself may be hidden from this service, in a home directory
     let file = directory.join(unit).read_link().ok().map(|it| directory.join(it));
     output(&["systemctl", "disable", "--", unit])?;
-    if let Some(file) = file.filter(|_| inspect(unit).is_ok_and(|it| it.load == "not-found")) {
+    if let Some(file) = file.filter(|_| Unit::inspect(unit).is_ok_and(|it| it.load() == "not-found")) {
         output(&["systemctl", "link", "--", &file.to_string_lossy()])?;
     }
     Ok(())

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use crate::operations::unit::show;
+use platform::unit::show;
+
 use crate::program::output;
 use crate::{Places, files};
 

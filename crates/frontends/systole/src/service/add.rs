@@ -1,8 +1,6 @@
 //! `systole service add`: a systemd unit becomes a service of the cluster.
 
 use std::io::IsTerminal;
-use std::process::ExitCode;
-use std::time::Duration;
 
 use api::CheckAction;
 use change::{Configuration, Pair};
@@ -13,18 +11,9 @@ use view::health::hosts::CellState;
 use view::preview::{self, Preview};
 use view::why::Readiness;
 
-#[derive(Debug, clap::Subcommand)]
-#[command(defer = true)]
-pub enum Command {
-    /// Check a systemd unit on all nodes, and let the cluster run it
-    Add(Add),
-    #[command(flatten)]
-    Guard(crate::service_guard::Command),
-}
-
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120\n  systole service add postfix --dry-run\n  systole service add shop --node node2    keep the copy on node2, and stop the others\n\nExits with 0 when the service is up, 1 if it was refused or did not start, and 124 after a timeout."
+    after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120 --check http://localhost/\n  systole service add postfix --dry-run\n  systole service add shop --node node2    keep the copy on node2, and stop the others\n\nExits with 0 when the service is up, 1 if it was refused or did not start, and 124 after a timeout."
 )]
 pub struct Add {
     /// The unit; it must be installed on every node
@@ -38,13 +27,19 @@ pub struct Add {
     /// Where it starts or keeps running; copies on other nodes are stopped
     #[arg(long)]
     node: Option<String>,
+    /// How to ask the service as a client would: a URL, a TCP port, or the name of a script
+    #[arg(long)]
+    check: Option<String>,
+    /// Add it even if the cluster cannot control the unit, or the check fails
+    #[arg(long)]
+    force: bool,
     /// How long to wait for the service
     #[arg(long, value_name = "SECONDS", default_value_t = 600)]
     timeout: u32,
     /// Check the hosts and show the preview, without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask before copies are stopped
+    /// Do not ask before copies are stopped, or about local data
     #[arg(short, long)]
     yes: bool,
 }
@@ -56,20 +51,20 @@ impl Add {
         let own = change::configuration::sanitized(&self.unit.trim_end_matches(".service").replace('@', "-"));
         let own = if own.starts_with(char::is_alphabetic) { own } else { format!("service-{own}") };
         let (id, node) = (self.name.as_deref().unwrap_or(&own), self.node.as_deref().unwrap_or_default());
-        let all =
-            [("id", id), ("unit", &self.unit), ("ip", address), ("cidr_netmask", prefix), ("node", node)];
+        let all = [
+            ("id", id),
+            ("unit", &self.unit),
+            ("ip", address),
+            ("cidr_netmask", prefix),
+            ("node", node),
+            ("check", self.check.as_deref().unwrap_or_default()),
+            ("force", if self.force { "yes" } else { "" }),
+        ];
         all.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec()
     }
 }
 
-pub fn run(command: &Command) -> ExitCode {
-    match command {
-        Command::Add(arguments) => crate::steps::finish("service add", add(arguments)),
-        Command::Guard(command) => crate::service_guard::run(command),
-    }
-}
-
-fn add(arguments: &Add) -> Result<(), Problem> {
+pub(super) fn add(arguments: &Add) -> Result<(), Problem> {
     let mut session = Session::open(None)?;
     let unchanged = |problem: Problem| problem.followed_by("Nothing was changed.");
     let configuration = Configuration::new(session.cib()?);
@@ -78,10 +73,12 @@ fn add(arguments: &Add) -> Result<(), Problem> {
     if let Some(reason) = &plan.unchecked {
         return Err(unchanged(Problem::new(exit::ERROR, format!("the hosts cannot be checked: {reason}"))));
     }
-    plan.warnings.iter().for_each(|text| eprintln!("Warning: {}", commands::plain(text)));
+    let mut watch = super::watch(&mut session, arguments.timeout);
+    let tried = plan.try_out(&mut watch).map_err(unchanged)?;
+    plan.warnings.iter().chain(&tried).for_each(|text| eprintln!("Warning: {}", commands::plain(text)));
     let mut lines = String::from_iter(plan.host_steps().iter().map(|line| format!("  {line}\n")));
     if plan.changes_configuration() {
-        lines += &preview::text(&forecast(&mut session, &plan, configuration).map_err(unchanged)?);
+        lines += &preview::text(&forecast(watch.session, &plan, configuration).map_err(unchanged)?);
     }
     match (lines.is_empty(), arguments.dry_run) {
         (true, _) => println!("Nothing to do: {} is a service of the cluster already.", plan.id),
@@ -91,16 +88,13 @@ fn add(arguments: &Add) -> Result<(), Problem> {
     if arguments.dry_run {
         return Ok(());
     }
-    if plan.interrupts()
+    if (plan.interrupts() || plan.leaves_data)
         && !arguments.yes
         && std::io::stdin().is_terminal()
         && !crate::trial::agrees("Continue?")
     {
         return Err(Problem::new(exit::ERROR, "not confirmed: nothing was changed"));
     }
-    let timeout = Duration::from_secs(arguments.timeout.into());
-    let mut watch =
-        Watch { session: &mut session, timeout, say: &|line| eprintln!("{line}"), guard: &|_| Ok(()) };
     if !lines.is_empty() {
         plan.carry_out(&mut watch, "systole")?;
     }
@@ -115,8 +109,12 @@ fn forecast(
 ) -> Result<Preview, Problem> {
     let mut trial = commands::trial::of_cluster(session.client()?, configuration.document.clone())?;
     plan.edit(&mut configuration)?;
+    let sockets = commands::service::parts(&configuration, &plan.id, "socket");
+    let sockets = Vec::from_iter(sockets.into_iter().map(|it| configuration.id(it).to_owned()));
     trial.replace(configuration.document);
     let mut preview = trial.finish();
+    // the hosts have just confirmed the unit
+    preview.unknown.retain(|it| !it.ends_with(preview::UNCONFIRMED_AGENT));
     let refusal = |text| Err(Problem::new(exit::ERROR, text));
     if let Some(down) = preview.down.iter().find(|it| it.id == plan.id).and_then(|it| it.obstacles.first()) {
         return refusal(format!(
@@ -134,7 +132,7 @@ fn forecast(
                 plan.id
             ));
         }
-        preview.services.retain(|it| it.resource != plan.id);
+        preview.services.retain(|it| it.resource != plan.id && !sockets.contains(&it.resource));
     }
     Ok(preview)
 }
@@ -155,9 +153,8 @@ fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
     let Some(service) = health.services.iter().find(|it| it.id == id && it.is_up()) else {
         let reasons = health.services.iter().filter(|it| it.id == id).flat_map(|it| &it.obstacles);
         let reasons = String::from_iter(reasons.map(|it| format!("\n  {}", commands::plain(&it.sentence()))));
-        let top = top.map_or(id, |it| configuration.id(it));
         let next =
-            format!("'systole why {id}' says what to do, and 'systole resource delete {top}' removes it.");
+            format!("'systole why {id}' says what to do, and 'systole service remove {id}' removes it.");
         return Err(Problem::new(
             exit::ERROR,
             format!("{id} is configured, but not running:{reasons}\n{next}"),

@@ -1,0 +1,341 @@
+//! Making a systemd unit a service of the cluster, for `systole service add` and the console's wizard.
+
+use std::net::IpAddr;
+use std::path::Path;
+
+use api::{UnitAction, UnitOnHost, UnitRequest};
+use change::moves::{Way, Wish};
+use change::service_check::Check;
+use change::unit_settings::CHECK;
+use change::{Change, Configuration, Pair};
+use client::Client;
+use wizards::{Answers, SERVICE};
+
+use super::hosts::{Copies, perform};
+use super::survey::Survey;
+use super::{primitives, refusal, short};
+use crate::watch::Watch;
+use crate::{Problem, exit, service_guard};
+
+/// What is still to be done. A second run finds nothing.
+#[derive(Debug, Default)]
+pub struct Plan {
+    /// The id of the unit's resource.
+    pub id: String,
+    unit: String,
+    /// Why the hosts were not checked.
+    pub unchecked: Option<String>,
+    pub warnings: Vec<String>,
+    /// The node whose copy keeps running.
+    pub running_on: Option<String>,
+    /// Where it is to start, if it was asked for.
+    node: Option<String>,
+    /// The unit has data that does not move with it. A warning names it.
+    pub leaves_data: bool,
+    /// A check that the service does not have yet.
+    check: Option<Check>,
+    ip: Option<IpAddr>,
+    force: bool,
+    disable: Vec<Copies>,
+    stop: Vec<Copies>,
+    keep: Vec<Copies>,
+    address: Vec<Change>,
+    service: Vec<Change>,
+}
+
+/// The answers of [`SERVICE`].
+fn answers(given: &[Pair]) -> Result<Answers, Problem> {
+    let text = |all: Vec<wizards::Mistake>| Vec::from_iter(all.iter().map(ToString::to_string)).join("; ");
+    SERVICE.answers(given).map_err(|all| Problem::new(exit::USAGE, text(all)))
+}
+
+/// Checks the configuration and, with a client, the hosts.
+///
+/// # Errors
+/// All that stands in the way.
+pub fn plan(
+    client: Option<&mut Client>,
+    configuration: &Configuration,
+    given: &[Pair],
+) -> Result<Plan, Problem> {
+    let (mut given, wanted) = (given.to_vec(), answers(given)?);
+    let node = wanted.has("node").then(|| wanted.get("node").to_owned());
+    if let Some(node) = node.as_ref().filter(|it| !configuration.has_node(it)) {
+        return Err(Problem::new(exit::NO_SUCH, format!("there is no node '{node}'")));
+    }
+    let address = wanted.has("ip").then(|| wanted.get("ip").to_owned());
+    let owner = address.as_ref().and_then(|it| owner_of(configuration, it));
+    let request = UnitRequest {
+        unit: wanted.get("unit").to_owned(),
+        action: UnitAction::Inspect,
+        nodes: configuration.all_node_names(),
+        address: address.filter(|_| owner.is_none()),
+    };
+    let check = wanted.has("check").then(|| wanted.get("check").parse::<Check>()).transpose();
+    let check = check.map_err(|text| Problem::new(exit::USAGE, text))?;
+    let survey =
+        Survey::take(client, &request, resource_of(configuration, &[short(&request.unit)]).is_none())?;
+    let names = Vec::from_iter([&survey.service].into_iter().chain(&survey.wrappers).map(|it| &*it.name));
+    let existing = resource_of(configuration, &[&names[..], &[short(&request.unit)]].concat());
+    let old_check = existing.and_then(|it| configuration.meta(it, CHECK));
+    let has_check = check.is_some() || old_check.is_some();
+    let mut plan = Plan {
+        id: existing.map_or(wanted.get("id"), |it| configuration.id(it)).to_owned(),
+        unit: survey.service.name.clone(),
+        warnings: survey.warnings(&request.nodes, has_check),
+        unchecked: survey.unavailable.clone(),
+        check: check.filter(|it| Some(it.to_string()) != old_check),
+        ip: wanted.get("ip").parse().ok(),
+        force: wanted.is_yes("force"),
+        disable: survey
+            .wrappers
+            .iter()
+            .chain(survey.units())
+            .filter_map(|it| it.copies(|it| it.enabled))
+            .collect(),
+        ..Plan::default()
+    };
+    let faults = survey.faults(has_check);
+    if !faults.is_empty() && existing.is_none() && !plan.force {
+        return Err(refusal(format!("{}\n--force adds it anyway.", faults.join("\n"))));
+    }
+    plan.warnings.extend(faults);
+    if let Some(existing) = existing {
+        return plan.update(configuration, existing, owner);
+    }
+    given.push(("unit".to_owned(), plan.unit.clone()));
+    given.extend(plan.check.iter().map(|it| ("check".to_owned(), it.to_string())));
+    let prefix = survey.prefix.filter(|_| !wanted.has("cidr_netmask"));
+    given.extend(prefix.map(|it| ("cidr_netmask".to_owned(), it.to_string())));
+    (plan.address, plan.service) = wizards::service_parts(&answers(&given)?, &survey.needs());
+    match owner {
+        // left by a run that was interrupted
+        Some(it) if configuration.id(it) == format!("{}-address", plan.id) => plan.address.clear(),
+        Some(it) => return Err(taken_address(configuration, it, &wanted)),
+        None => {}
+    }
+    plan.check_ids(configuration, &survey)?;
+    plan.place(&survey, node)?;
+    survey.service.all(|it| &it.local_data).iter().for_each(|it| plan.note_data(configuration, it));
+    Ok(plan)
+}
+
+fn taken_address(configuration: &Configuration, owner: xml::NodeId, wanted: &Answers) -> Problem {
+    let (address, id, other) = (wanted.get("ip"), wanted.get("id"), configuration.id(owner));
+    let group = configuration
+        .container(owner)
+        .map_or_else(|| format!("{other}-group {other}"), |it| configuration.id(it).to_owned());
+    refusal(format!(
+        "{address} is the address of the resource {other}: to share it, add the service without an address, and run \
+         'systole resource group add {group} {id}'"
+    ))
+}
+
+fn resource_of(configuration: &Configuration, names: &[&str]) -> Option<xml::NodeId> {
+    primitives(configuration).find(|it| {
+        let agent = configuration.agent(*it);
+        matches!(&*agent.class, "systemd" | "service" | "lsb") && names.contains(&short(&agent.kind))
+    })
+}
+
+fn owner_of(configuration: &Configuration, address: &str) -> Option<xml::NodeId> {
+    let parse = |text: &str| text.parse::<IpAddr>().ok();
+    let has = |it, name| configuration.parameter(it, name).is_some_and(|it| parse(&it) == parse(address));
+    let is_address = |it: &xml::NodeId| configuration.agent(*it).kind.starts_with("IP");
+    primitives(configuration).filter(is_address).find(|it| has(*it, "ip") || has(*it, "ipv6addr"))
+}
+
+impl Plan {
+    /// For a unit that is a resource already, only the check and the boot sequence change.
+    fn update(
+        mut self,
+        configuration: &Configuration,
+        existing: xml::NodeId,
+        owner: Option<xml::NodeId>,
+    ) -> Result<Plan, Problem> {
+        let (id, unit, agent) = (&self.id, &self.unit, configuration.agent(existing));
+        let is_beside =
+            |it| configuration.container(it).is_some_and(|it| Some(it) == configuration.container(existing));
+        if let Some(address) = self.ip.filter(|_| !owner.is_some_and(is_beside)) {
+            return Err(refusal(format!(
+                "{unit} is the resource {id} already, without the address {address}: 'systole resource' changes it"
+            )));
+        }
+        if let Some(check) = &self.check {
+            if agent.class != "systemd" {
+                return Err(refusal(format!(
+                    "a check needs the class systemd, but {id} has the class {}",
+                    agent.class
+                )));
+            }
+            let values = vec![(CHECK.to_owned(), check.to_string())];
+            self.service.push(Change::SetMeta { resource: id.clone(), values });
+        }
+        // nothing would start a socket that is not a resource
+        self.disable
+            .retain(|it| !it.unit.ends_with(".socket") || resource_of(configuration, &[&it.unit]).is_some());
+        Ok(self)
+    }
+
+    fn note_data(&mut self, configuration: &Configuration, directory: &str) {
+        let (id, unit) = (&self.id, &self.unit);
+        let mounts = |it: &xml::NodeId| {
+            configuration.agent(*it).kind == "Filesystem"
+                && configuration
+                    .parameter(*it, "directory")
+                    .is_some_and(|it| Path::new(directory).starts_with(it))
+        };
+        let issue = view::health::hosts::local_data(unit, directory);
+        self.leaves_data = true;
+        self.warnings.push(match primitives(configuration).find(mounts).map(|it| configuration.id(it)) {
+            Some(mount) => format!(
+                "{unit} keeps data in {directory}, which the resource {mount} mounts: put {id} after it in one group, with \
+                 'systole resource group add'"
+            ),
+            None => format!("{}: {}. If that is intended: systole verify {id} --accept {}", issue.text, issue.fix, issue.key()),
+        });
+    }
+
+    fn check_ids(&self, configuration: &Configuration, survey: &Survey) -> Result<(), Problem> {
+        if let Some(socket) = survey.sockets.iter().find_map(|it| resource_of(configuration, &[&it.name])) {
+            let id = configuration.id(socket);
+            return Err(refusal(format!(
+                "a socket of {} is the resource {id} already: remove that first",
+                self.unit
+            )));
+        }
+        let has_new_group = !self.address.is_empty() || self.ip.is_none() && !survey.sockets.is_empty();
+        let group = has_new_group.then(|| format!("{}-group", self.id));
+        let added = self.address.iter().chain(&self.service).filter_map(|it| match it {
+            Change::AddPrimitive(it) => Some(&it.id),
+            _ => None,
+        });
+        let mut new = added.chain(&group);
+        match new.find(|id| configuration.defines(id)) {
+            Some(id) => Err(refusal(format!("the id {id} is in use: choose another name for the service"))),
+            None => Ok(()),
+        }
+    }
+
+    /// Only an administrator knows which of several copies has the right data.
+    fn place(&mut self, survey: &Survey, node: Option<String>) -> Result<(), Problem> {
+        let running = survey.service.nodes(|it| it.active);
+        if node.is_none() && running.len() > 1 {
+            return Err(refusal(format!(
+                "{} is running on {}: name the node whose copy is to keep running (--node), or stop the others",
+                self.unit,
+                running.join(", ")
+            )));
+        }
+        self.node = node.or_else(|| running.first().cloned());
+        // systemd cannot start a socket while its service runs
+        let is_complete = |node: &String| survey.units().all(|it| it.nodes(|it| it.active).contains(node));
+        self.running_on = self.node.clone().filter(is_complete);
+        let is_kept = |it: &UnitOnHost| Some(&it.node) == self.running_on.as_ref();
+        self.stop = survey.units().filter_map(|it| it.copies(|it| it.active && !is_kept(it))).collect();
+        self.keep = survey.units().filter_map(|it| it.copies(is_kept)).collect();
+        Ok(())
+    }
+
+    pub fn changes_configuration(&self) -> bool {
+        !self.service.is_empty()
+    }
+
+    /// What happens on the hosts, a line each.
+    pub fn host_steps(&self) -> Vec<String> {
+        let steps = [
+            (&self.disable, "is taken out of the boot sequence"),
+            (&self.stop, "is stopped"),
+            (&self.keep, "keeps running"),
+        ];
+        let lines = steps.into_iter().flat_map(|(all, what)| {
+            all.iter().map(move |it| format!("{} {what} on {}", it.unit, it.nodes.join(", ")))
+        });
+        lines.chain(self.check.iter().map(|it| format!("{} is checked with {it}", self.unit))).collect()
+    }
+
+    /// Tries the check on the running copies, and asks whether all members support guards. Gives further warnings.
+    pub fn try_out(&self, watch: &mut Watch<'_>) -> Result<Vec<String>, Problem> {
+        match &self.check {
+            Some(check) => service_guard::try_check(watch, &self.unit, check, self.ip, self.force),
+            None if self.changes_configuration() => service_guard::too_old(watch).map(Vec::from_iter),
+            None => Ok(Vec::new()),
+        }
+    }
+
+    /// Whether it stops a copy that runs now.
+    pub fn interrupts(&self) -> bool {
+        !self.stop.is_empty()
+    }
+
+    /// All changes of the configuration at once.
+    pub fn edit(&self, configuration: &mut Configuration) -> Result<(), Problem> {
+        self.apply(configuration, self.address.iter().chain(&self.service))
+    }
+
+    fn apply<'c>(
+        &self,
+        configuration: &mut Configuration,
+        mut changes: impl Iterator<Item = &'c Change>,
+    ) -> Result<(), Problem> {
+        changes.try_for_each(|it| change::apply(configuration, it, false).map(drop))?;
+        let top = [format!("{}-group", self.id), self.id.clone()]
+            .into_iter()
+            .find(|it| configuration.resource(it).is_some());
+        if let Some((resource, node)) = top.zip(self.node.clone()) {
+            Wish { way: Way::Prefer, resource, node, promoted: false, until: None }
+                .write_temporary(configuration);
+        }
+        Ok(())
+    }
+
+    /// Does it, without waiting for the service. After an error, the configuration and the boot sequence are as before.
+    pub fn carry_out(&self, watch: &mut Watch<'_>, client_name: &str) -> Result<(), Problem> {
+        watch.session.client()?.combine_writes();
+        // a group restarts a member whose predecessor starts, so the address has to be up before the unit joins it
+        let is_staged = self.running_on.is_some() && !self.address.is_empty();
+        let (first, second) =
+            if is_staged { (&self.address[..], &[][..]) } else { (&[][..], &self.address[..]) };
+        let mut attempt = || {
+            if is_staged {
+                watch.session.edit(client_name, |it| self.apply(it, first.iter()))?;
+                self.await_address(watch)?;
+            }
+            perform(watch.session.client()?, UnitAction::Disable, &self.disable)?;
+            if self.interrupts() {
+                (watch.say)("Stopping the other copies...");
+            }
+            perform(watch.session.client()?, UnitAction::Stop, &self.stop)?;
+            watch.session.edit(client_name, |it| self.apply(it, second.iter().chain(&self.service)))
+        };
+        let Err(problem) = attempt() else {
+            // without it, systemd would restart the unit unseen, and stop it before the cluster at a shutdown
+            if let Err(problem) = perform(watch.session.client()?, UnitAction::Keep, &self.keep) {
+                (watch.say)(&format!("Warning: {problem}. Run 'systole resource restart {}' once.", self.id));
+            }
+            return Ok(());
+        };
+        let group = Change::DeleteResources { resources: vec![format!("{}-group", self.id)] };
+        let remove =
+            |it: &mut Configuration| Ok::<_, Problem>(is_staged && change::apply(it, &group, true).is_ok());
+        let removed = watch.session.edit(client_name, remove).map(drop);
+        Err(match removed.and(perform(watch.session.client()?, UnitAction::Enable, &self.disable)) {
+            Ok(()) => problem.followed_by("The configuration and the boot sequence are as before."),
+            Err(other) => problem.followed_by(&format!("Not everything could be undone: {other}")),
+        })
+    }
+
+    fn await_address(&self, watch: &mut Watch<'_>) -> Result<(), Problem> {
+        let (id, now) = (format!("{}-address", self.id), watch.idle()?);
+        let address = now.survey.services.iter().map(|it| &it.service).find(|it| it.id == id);
+        match address.filter(|it| it.hosts != self.running_on.as_slice()) {
+            None => Ok(()),
+            Some(it) => Err(refusal(format!(
+                "the address did not start on {}, where {} runs ({}): 'systole events' shows why",
+                self.running_on.as_deref().unwrap_or_default(),
+                self.unit,
+                if it.is_up() { format!("it went to {}", it.hosts.join(", ")) } else { it.reason() }
+            ))),
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! `systole service move` and `systole service remove`.
+
+use change::{Change, Configuration};
+use commands::outlook::Outlook;
+use commands::service::remove::{Removal, resources_of};
+use commands::{Problem, Session, exit, own};
+
+use crate::trial;
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Examples:\n  systole service move Website node2\n  systole service move Website --dry-run\n\nIt waits for the move, and leaves no constraint behind."
+)]
+pub struct Move {
+    /// The service, as 'systole service list' names it
+    name: String,
+    /// Default: the best other node
+    node: Option<String>,
+    #[command(flatten)]
+    _options: trial::Options,
+}
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Examples:\n  systole service remove Website --dry-run\n  systole service remove Website\n\nThe unit and its data stay on the hosts."
+)]
+pub struct Remove {
+    /// The service, as 'systole service list' names it
+    name: String,
+    /// How long to wait for its stop
+    #[arg(long, value_name = "SECONDS", default_value_t = super::STOP_WAIT)]
+    timeout: u32,
+    #[command(flatten)]
+    _options: trial::Options,
+}
+
+fn find(configuration: &Configuration, name: &str) -> Result<xml::NodeId, Problem> {
+    let is_service = |it: &xml::NodeId| !configuration.is_fence_device(*it) && !configuration.has_node(name);
+    let unknown = || {
+        Problem::new(exit::NO_SUCH, format!("there is no service '{name}': 'systole service list' shows all"))
+    };
+    configuration.resource(name).filter(is_service).ok_or_else(unknown)
+}
+
+impl Move {
+    pub(super) fn run(&self) -> Result<(), Problem> {
+        let (mut session, name) = (Session::open(None)?, &self.name);
+        session.client()?;
+        let configuration = Configuration::new(session.cib()?);
+        let service = find(&configuration, name)?;
+        if let Some(node) = self.node.as_ref().filter(|it| !configuration.has_node(it)) {
+            return Err(Problem::new(exit::NO_SUCH, format!("there is no node '{node}'")));
+        }
+        let mut words =
+            vec!["resource", "move", configuration.id(configuration.container(service).unwrap_or(service))];
+        words.extend(self.node.as_deref());
+        eprintln!("Moving {name}...");
+        let ended = own::ask("pcs", &words);
+        if ended.code != 0 {
+            let reason = ended.stderr.split_once("Error: ").map_or(&*ended.stderr, |it| it.1);
+            return Err(Problem::new(exit::ERROR, reason.trim_end()));
+        }
+        let nodes = Outlook::current(&session.cib()?)?.active_on(name);
+        if nodes.is_empty() {
+            return Err(Problem::new(
+                exit::ERROR,
+                format!("{name} is not running: 'systole why {name}' shows why"),
+            ));
+        }
+        println!("{name} is running on {}.", nodes.join(", "));
+        Ok(())
+    }
+}
+
+impl Remove {
+    pub(super) fn run(&self) -> Result<(), Problem> {
+        let mut session = Session::open(None)?;
+        let configuration = Configuration::new(session.cib()?);
+        let change = Change::DeleteResources {
+            resources: resources_of(&configuration, find(&configuration, &self.name)?),
+        };
+        let edit = |it: &mut Configuration| Ok(change::apply(it, &change, false)?);
+        let (removal, mut watch) =
+            (Removal::of(&configuration, edit)?, super::watch(&mut session, self.timeout));
+        removal.carry_out(&mut watch, "systole", edit)?;
+        println!("Stopped and removed: {}.", removal.ids().join(", "));
+        removal.leftovers(&mut watch).iter().for_each(|line| println!("{}", commands::plain(line)));
+        Ok(())
+    }
+}
