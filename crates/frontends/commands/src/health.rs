@@ -40,6 +40,9 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
     if let Some(status) = live.filter(|it| is_example(it) && configuration.resources().is_empty()) {
         facts.complaints.push(Complaint { node: status.node.clone(), text: NO_CLUSTER.to_owned() });
     }
+    if let Ok(Some(roll)) = crate::roll::Roll::of(configuration) {
+        roll.add_to(&mut facts, live);
+    }
     let input = cib::rule::RuleInput::at(clock::now());
     let devices = Devices::read(cib, &input);
     let options = cib.cluster_options(&input).options;

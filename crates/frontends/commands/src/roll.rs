@@ -1,6 +1,6 @@
 //! The state of `systole roll`. It is kept in the CIB, where every node can show and resume it (`docs/internals/roll.md`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use change::Configuration;
 use serde::{Deserialize, Serialize};
@@ -11,6 +11,8 @@ use crate::{Problem, exit};
 const SET: &str = "systole-roll";
 
 pub const FORMAT: u32 = 1;
+
+const NEXT: &str = "'systole roll --resume' continues it, and 'systole roll --abort' ends it";
 
 /// This is also the JSON report.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -37,6 +39,14 @@ pub struct Roll {
     pub nodes: Vec<Visit>,
     /// Where each service was provided at the end.
     pub services: BTreeMap<String, Vec<String>>,
+    /// The second copies, fencings and failures since it began.
+    pub findings: Vec<String>,
+    /// The keys of those, and of the earlier ones. `None` after a leader of 0.4.0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seen: Option<BTreeSet<String>>,
+    /// The programs that keep the current node from rebooting.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inhibited: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -193,16 +203,37 @@ impl Roll {
             })
     }
 
+    /// A stopped roll is a finding, and the absence of a running one's node is planned.
+    pub fn add_to(&self, facts: &mut view::why::Facts, live: Option<&api::Status>) {
+        let visit = self.current().map(|at| &self.nodes[at]);
+        if self.state == State::Stopped {
+            let place = visit.map_or("its end", |it| &it.node);
+            let reason = self.error.as_deref().and_then(|it| it.lines().next()).unwrap_or_default();
+            let reason = reason.split(". ").next().unwrap_or_default().trim_end_matches(':');
+            let text = crate::plain(&format!("a roll has stopped at {place}: {reason}")).into_owned();
+            let advice = format!("read 'systole roll --watch'; after the repair, {NEXT}");
+            facts.stopped_roll = Some(view::why::Cause::Waiting { text, advice });
+        } else if let Some((visit, live)) = visit.zip(live) {
+            let is_led = live.quorate && live.members.iter().any(|it| it.name == self.leader && it.online);
+            let was_fenced = live
+                .fencing
+                .iter()
+                .any(|it| it.target == visit.node && Some(it.at_ms.unsigned_abs()) > visit.began_ms);
+            let is_out = visit.step >= Step::Stop && self.steps().contains(&Step::Stop);
+            facts.rolling = (is_led && is_out && !was_fenced).then(|| visit.node.clone());
+        }
+    }
+
     /// One line for the status.
     pub fn summary(&self, is_online: impl Fn(&str) -> bool) -> String {
         let place = self.place();
-        let next = "'systole roll --resume' continues it, and 'systole roll --abort' ends it";
+        let inhibited = self.inhibited.as_ref().map(|it| format!("; {it}")).unwrap_or_default();
         let line = match &self.error {
             Some(error) => {
-                format!("A roll has stopped at {place}. {}. {next}", error.lines().next().unwrap_or_default())
+                format!("A roll has stopped at {place}. {}. {NEXT}", error.lines().next().unwrap_or_default())
             }
-            None if is_online(&self.leader) => format!("A roll is in progress: {place}"),
-            None => format!("A roll is waiting for its leader {}, at {place}. {next}", self.leader),
+            None if is_online(&self.leader) => format!("A roll is in progress: {place}{inhibited}"),
+            None => format!("A roll is waiting for its leader {}, at {place}. {NEXT}", self.leader),
         };
         crate::plain(&line).into_owned()
     }

@@ -3,6 +3,7 @@
 //!
 //! Each job can be asked for again, and then says how far it is. No job contains a command or a path.
 
+mod inhibitors;
 pub(crate) mod rejoin;
 mod script;
 
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::program::output;
 use crate::wire::{Answer, Reply};
 use crate::{Places, files};
+pub use inhibitors::INHIBITED;
 pub use rejoin::is_out;
 pub use script::{SCRIPTS, check_name};
 
@@ -37,7 +39,7 @@ impl Order {
 /// The answer is [`Answer::Done`], or an [`Answer::Note`] while the job is pending.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum Job {
-    /// Whether this host could carry out the order.
+    /// Whether this host could carry out the order. It is pending while a reboot is inhibited.
     Check(Order),
     /// Start a leader here.
     Lead(Order),
@@ -151,7 +153,11 @@ pub(crate) fn continue_after_boot(places: &Places) -> io::Result<()> {
 pub(crate) fn perform(places: &Places, job: Job) -> Reply {
     let pending = match job {
         Job::Check(_) if !has_systemd() => Err(io::Error::other("it does not run systemd")),
-        Job::Check(order) => order.script.map(|name| script::find(places, &name)).transpose().map(|_| None),
+        Job::Check(order) => order
+            .script
+            .map(|name| script::find(places, &name))
+            .transpose()
+            .map(|_| order.reboot.then(inhibitors::note).flatten()),
         Job::Lead(order) => Files::of_host(places).lead(&order).map(|()| None),
         Job::Update { script, key } => rejoin::step(
             places,
@@ -159,12 +165,16 @@ pub(crate) fn perform(places: &Places, job: Job) -> Reply {
             || script::is_new(places, &key),
             || script::run(places, &script, &key),
         ),
-        Job::Reboot { key } => rejoin::step(
-            places,
-            &format!("reboot-{key}"),
-            || is_new_reboot(places, &key),
-            || reboot(places, &key),
-        ),
+        // before the step begins, so that the host rejoins meanwhile
+        Job::Reboot { key } => match is_new_reboot(places, &key)?.then(inhibitors::note).flatten() {
+            Some(note) => Ok(Some(note)),
+            None => rejoin::step(
+                places,
+                &format!("reboot-{key}"),
+                || is_new_reboot(places, &key),
+                || reboot(places, &key),
+            ),
+        },
         Job::Stop => rejoin::stop(places).map(|()| None),
         Job::Hold => rejoin::hold(places).map(|()| None),
         Job::Standby { host } => rejoin::standby(places, &host).map(|()| None),
@@ -195,7 +205,6 @@ fn reboot(places: &Places, key: &str) -> io::Result<Option<String>> {
     for path in [&volatile, &lasting] {
         files::replace(path, key.as_bytes(), files::PRIVATE, None)?;
     }
-    // logind refuses or delays for the inhibitors of other programs, such as a package manager
     let asked = output(&["systemctl", "--no-block", "reboot"]);
     asked
         .or_else(|error| files::remove(&lasting).and(Err(error)))

@@ -106,6 +106,9 @@ fn quorum(run: &Run<'_>, host: NodeId) -> Option<Cause> {
     let votes = run.facts.quorum.clone().unwrap_or_else(|| Votes::assumed(online(), members().count()));
     match votes.after_losing([&*model.nodes[host].name]) {
         Outlook::Kept => None,
+        Outlook::Lost if matches!(&missing[..], [node] if run.facts.rolling.as_ref() == Some(node)) => {
+            Some(run.facts.node_cause(&missing[0], crate::why::NodeTrouble::Offline))
+        }
         Outlook::Lost => Some(Cause::LastVote { missing }),
         Outlook::Unknown { .. } => Some(Cause::QuorumUnknown),
     }

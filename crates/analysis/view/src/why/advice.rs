@@ -53,7 +53,9 @@ impl Cause {
                 _,
             ) => Risk::Interrupts,
             (
-                Cause::StopAll | Cause::NoQuorum { .. } | Cause::Node { state: NodeTrouble::Joining, .. },
+                Cause::StopAll
+                | Cause::NoQuorum { .. }
+                | Cause::Node { state: NodeTrouble::Joining | NodeTrouble::Rolling, .. },
                 _,
             )
             | (_, Remedy::Wait | Remedy::Manual | Remedy::AddFenceDevice | Remedy::Enable { .. }) => {

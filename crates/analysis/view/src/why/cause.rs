@@ -223,6 +223,9 @@ pub enum NodeTrouble {
     Offline,
     Joining,
     Leaving,
+    /// Offline for the script or reboot of a roll.
+    #[serde(rename = "offline")]
+    Rolling,
     Standby,
     /// In standby because something failed there.
     StandbyOnFail,

@@ -174,7 +174,9 @@ fn start(cib: &mut Cib, node: &str) {
 
 fn bring_back(cib: &mut Cib, node: &str, state: NodeTrouble) {
     match state {
-        NodeTrouble::Offline | NodeTrouble::Joining | NodeTrouble::Leaving => start(cib, node),
+        NodeTrouble::Offline | NodeTrouble::Joining | NodeTrouble::Leaving | NodeTrouble::Rolling => {
+            start(cib, node)
+        }
         NodeTrouble::Standby => remove_attribute(cib, node, "standby"),
         NodeTrouble::Maintenance => remove_attribute(cib, node, "maintenance"),
         NodeTrouble::StandbyOnFail => {

@@ -40,6 +40,9 @@ pub struct Facts {
     pub waiting: Vec<ClusterWait>,
     /// The running actions. The CIB does not show notifications.
     pub pending: Vec<cluster_types::PendingOperation>,
+    /// The node on which a running roll has stopped the cluster.
+    pub rolling: Option<String>,
+    pub stopped_roll: Option<Cause>,
 }
 
 /// A wait of the cluster in words.
@@ -180,7 +183,10 @@ impl Facts {
             NodeTrouble::Unclean | NodeTrouble::Failed => {
                 self.fencing_cause(node, true).filter(Cause::is_fault)
             }
-            NodeTrouble::Offline | NodeTrouble::Joining => self.loop_cause(node),
+            NodeTrouble::Offline | NodeTrouble::Joining => self.loop_cause(node).or_else(|| {
+                let node = self.rolling.clone().filter(|it| it == node)?;
+                Some(Cause::Node { node, state: NodeTrouble::Rolling })
+            }),
             _ => None,
         };
         deeper.unwrap_or_else(|| Cause::Node { node: node.to_owned(), state })

@@ -9,7 +9,10 @@ impl Cause {
             || matches!(
                 self,
                 Cause::Node {
-                    state: NodeTrouble::Standby | NodeTrouble::Maintenance | NodeTrouble::Leaving,
+                    state: NodeTrouble::Standby
+                        | NodeTrouble::Maintenance
+                        | NodeTrouble::Leaving
+                        | NodeTrouble::Rolling,
                     ..
                 }
             )

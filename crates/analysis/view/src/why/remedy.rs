@@ -188,6 +188,7 @@ fn bring_back(node: &str, state: NodeTrouble) -> String {
         NodeTrouble::Joining => {
             format!("start the daemon on {node} if it is not starting: systemctl start systole there")
         }
+        NodeTrouble::Rolling => "wait for the roll; 'systole roll --watch' follows it".to_owned(),
         NodeTrouble::Leaving => format!("wait until it is down, then start {node} again"),
         NodeTrouble::Standby => format!("pcs node unstandby {node}", node = shell_word(node)),
         NodeTrouble::StandbyOnFail => format!("pcs resource cleanup node={node}", node = shell_word(node)),

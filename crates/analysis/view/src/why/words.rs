@@ -183,6 +183,7 @@ fn node_state(state: NodeTrouble) -> &'static str {
     match state {
         NodeTrouble::Offline => "is offline",
         NodeTrouble::Joining => "is still joining",
+        NodeTrouble::Rolling => "is out for a roll",
         NodeTrouble::Leaving => "is shutting down",
         NodeTrouble::Standby => "is in standby",
         NodeTrouble::StandbyOnFail => "is in standby after a failure (on-fail=standby)",
@@ -387,6 +388,7 @@ fn node_word(state: NodeTrouble) -> &'static str {
     match state {
         NodeTrouble::Offline => "offline",
         NodeTrouble::Joining => "joining",
+        NodeTrouble::Rolling => "out for a roll",
         NodeTrouble::Leaving => "leaving",
         NodeTrouble::Standby | NodeTrouble::StandbyOnFail => "in standby",
         NodeTrouble::Maintenance => "in maintenance",

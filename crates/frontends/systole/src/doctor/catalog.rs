@@ -10,7 +10,7 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     ),
     (2, &[Warning], "A resource has a fail count."),
     (3, &[Note], "The cluster, a node or a resource is in maintenance."),
-    (4, &[Warning, Critical], "A running service cannot fail over."),
+    (4, &[Note, Warning, Critical], "A running service cannot fail over."),
     (5, &[Note], "It is unknown whether a service can fail over."),
     (6, &[Warning], "A standby or another deliberate setting keeps a service down."),
     (7, &[Note, Warning], "The cluster waits for something; a warning if that needs an administrator."),

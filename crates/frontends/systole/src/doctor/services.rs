@@ -2,7 +2,7 @@
 
 use view::health::{self, Health};
 use view::status::monitor::FailCount;
-use view::why::{Cause, ClusterWait, Complaint, Remedy, Risk};
+use view::why::{Cause, ClusterWait, Complaint, NodeTrouble, Remedy, Risk};
 
 use super::{Finding, Severity};
 
@@ -59,6 +59,7 @@ pub(super) fn findings(health: &Health, cib: &cib::Cib) -> Vec<Finding> {
 fn risk(it: &health::Finding) -> Finding {
     let kind = if let Cause::Host { issue, .. } = &it.cause { &*issue.kind } else { "" };
     let (number, why) = match (kind, it.cause.impact()) {
+        _ if matches!(it.cause, Cause::Waiting { .. }) => (7, "it does not continue by itself"),
         ("boot", _) => (53, "it runs twice after the next boot"),
         ("control" | "socket", _) => (43, "the cluster cannot reliably start, monitor or stop it"),
         ("local-data", _) => (44, "after a move, clients get old data or none"),
@@ -121,7 +122,11 @@ fn problem(it: &health::Finding, blocked: Option<&health::Finding>) -> Finding {
 }
 
 fn no_failover(it: &health::Finding) -> Finding {
-    let severity = if it.cause.is_fault() { Severity::Critical } else { Severity::Warning };
+    let severity = match &it.cause {
+        Cause::Node { state: NodeTrouble::Rolling, .. } => Severity::Note,
+        cause if cause.is_fault() => Severity::Critical,
+        _ => Severity::Warning,
+    };
     let accept = it.resources.first().filter(|_| matches!(it.cause, Cause::Bound { .. }));
     let accept = accept.map(|id| format!(". If that is intended: systole verify {id} --accept bound"));
     finding(4, severity, &it.cause, format!("{} cannot fail over{}", it.names(), accept.unwrap_or_default()))

@@ -156,6 +156,14 @@ fn of_targets(now: &Snapshot, preview: &Preview, hosts: Hosts<'_>) -> Vec<String
                     .filter(counts)
                     .filter_map(|it| hosts.describe(&service.resource, node, it)),
             );
+            // only the node that has the storage can test the configuration on it
+            if cell.issues.iter().any(|it| it.kind == "test" && it.impact == Impact::Elsewhere) {
+                for (active, cell) in service.before.keys().filter_map(|it| row?.nodes.get_key_value(it)) {
+                    let failed =
+                        cell.issues.iter().filter(|it| it.kind == "test" && it.impact == Impact::Failed);
+                    reasons.extend(failed.filter_map(|it| hosts.describe(&service.resource, active, it)));
+                }
+            }
         }
     }
     reasons

@@ -1,5 +1,6 @@
 //! `systole drain` and `systole undrain`: the two halves of a roll (`docs/operate/patching.md`).
 
+pub mod alarms;
 pub mod judge;
 pub mod mark;
 pub mod steps;
@@ -74,7 +75,15 @@ fn with_node(arguments: &Arguments, half: Half) -> Result<(), Problem> {
     let timeout = Duration::from_secs(arguments.options.seconds().into());
     let mut watch =
         Watch { session: &mut session, timeout, say: &|line| eprintln!("{line}"), guard: &no_roll };
-    half(&mut watch, &node, &arguments.options)
+    // a node that is still joining does not know the earlier ones
+    watch.until(|_| Ok(None))?;
+    let seen = alarms::keys(watch.session)?;
+    let outcome = half(&mut watch, &node, &arguments.options);
+    let new = alarms::since(watch.session, &seen).unwrap_or_default();
+    for text in std::collections::BTreeSet::from_iter(new.into_iter().map(|it| it.text)) {
+        eprintln!("Warning: {text}");
+    }
+    outcome
 }
 
 fn announce(verdict: &Verdict) {

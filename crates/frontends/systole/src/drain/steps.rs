@@ -130,6 +130,9 @@ pub fn drain(
         )
     });
     moved.map(drop).map_err(|problem| match go_back(watch, node, &before, &failures) {
+        Ok(()) if !Snapshot::of(watch.session).is_ok_and(|now| now.is_online(node)) => {
+            problem.followed_by(&format!("{node} is offline, and no longer in standby. The services are up."))
+        }
         Ok(()) => problem.followed_by(&format!("{node} is in service again, and the services are up.")),
         Err(other) => problem.followed_by(&format!("Putting {node} back has failed too: {other}")),
     })
@@ -216,9 +219,13 @@ pub fn remove_constraints(configuration: &mut Configuration) -> Result<(), Probl
     Ok(())
 }
 
+pub fn await_join(watch: &mut Watch<'_>, node: &str) -> Result<(), Problem> {
+    watch.until(|now| Ok((!now.is_online(node)).then(|| format!("{node} to join the cluster")))).map(drop)
+}
+
 /// Waits for the node, checks it, ends its standby, and waits until the services have the copies that they had before.
 pub fn undrain(watch: &mut Watch<'_>, node: &str, allow_differences: bool) -> Result<(), Problem> {
-    watch.until(|now| Ok((!now.is_online(node)).then(|| format!("{node} to join the cluster"))))?;
+    await_join(watch, node)?;
     let (now, table) = verify(watch, CheckAction::Agents)?;
     let Some(mark) = Mark::of(&now.configuration, node) else { return Ok(()) };
     let hosts = Hosts { table: &table, allow_differences };

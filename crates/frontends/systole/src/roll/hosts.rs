@@ -92,14 +92,13 @@ pub fn obstacles<'n>(nodes: impl Iterator<Item = &'n String>, order: &Order) -> 
     nodes.filter_map(of_node).collect()
 }
 
-/// A package may start or enable its unit. Outside the cluster, that is a second copy.
-pub fn check_units(now: &Snapshot, node: &str) -> Result<(), Problem> {
+/// A package may start or enable its unit, and a boot may start it. Outside the cluster, that is a second copy.
+pub fn check_units(now: &Snapshot, node: &str, step: &str) -> Result<(), Problem> {
     let configuration = &now.configuration;
     let is_single = |id: &&str| {
-        now.survey
-            .services
-            .iter()
-            .any(|it| it.service.id == *id && (it.possible == 1 || it.service.promotable))
+        now.survey.services.iter().any(|it| {
+            it.service.id == *id && it.service.hosts != [node] && (it.possible == 1 || it.service.promotable)
+        })
     };
     for id in now.survey.services.iter().map(|it| &*it.service.id).filter(is_single) {
         let agent = configuration.resource(id).map(|it| configuration.agent(it));
@@ -108,17 +107,32 @@ pub fn check_units(now: &Snapshot, node: &str) -> Result<(), Problem> {
             continue;
         };
         let asked = Request::Unit { unit: unit.clone(), action: UnitAction::Inspect, address: None };
-        if let Ok(Answer::Unit(UnitOnHost { enabled, active, .. })) = request(node, &asked)
-            && (enabled || active)
+        if let Ok(Answer::Unit(UnitOnHost { enabled, active, details, .. })) = request(node, &asked)
+            && let starters = starters(&unit, enabled, details.as_deref())
+            && (active || !starters.is_empty())
         {
-            let state = if active { "running" } else { "enabled" };
+            let state = match (active, enabled) {
+                (true, _) => "running".to_owned(),
+                (_, true) => "enabled".to_owned(),
+                _ => format!("started by {}", starters.join(", ")),
+            };
+            let culprit = starters.first().filter(|_| !active && !enabled).unwrap_or(&unit);
             return Err(failed(format!(
-                "after the script, {unit} is {state} on {node}: run 'systemctl disable --now {}' there",
-                api::shell_word(&unit)
+                "after the {step}, {unit} is {state} on {node}: run 'systemctl disable --now {}' there",
+                api::shell_word(culprit)
             )));
         }
     }
     Ok(())
+}
+
+/// What would start the unit without the cluster. A host of 0.4.0 sends no details.
+fn starters(unit: &str, enabled: bool, details: Option<&api::UnitDetails>) -> Vec<String> {
+    match details {
+        Some(it) if it.guarded => Vec::new(),
+        Some(it) => it.starters.clone(),
+        None => Vec::from_iter(enabled.then(|| unit.to_owned())),
+    }
 }
 
 /// Stores the record here, and on the other hosts that answer.

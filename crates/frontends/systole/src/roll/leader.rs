@@ -3,16 +3,17 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use api::CheckAction;
 use change::Configuration;
 use commands::roll::{Roll, State, Step};
 use commands::watch::{Snapshot, Watch};
 use commands::{Problem, Session, clock};
-use host::roll::{Files, Job, Order};
+use host::roll::{Files, INHIBITED, Job, Order};
 use host::wire::{self, Request};
 
 use super::hosts::{self, PAUSE, failed};
 use super::{plan, report};
-use crate::drain::{judge, steps};
+use crate::drain::{alarms, judge, steps};
 
 /// How long a new leader waits for the old one to hand over.
 const HANDOVER: Duration = Duration::from_secs(30);
@@ -73,6 +74,9 @@ fn lead(order: &Order) -> Result<(), Problem> {
 
 impl Leader<'_> {
     fn visit_all(&mut self) -> Result<(), Problem> {
+        if self.roll.seen.is_none() {
+            self.roll.seen = Some(alarms::keys(self.watch.session)?);
+        }
         while let Some(index) = self.roll.current() {
             let now = self.watch.until(|_| Ok(None))?;
             if self.roll.nodes[index].step == Step::Pending {
@@ -84,6 +88,8 @@ impl Leader<'_> {
                 return self.hand_over(&now);
             }
             println!("{}", self.roll.line(index, step));
+            self.permit(&node, step)?;
+            let now = self.watch.until(|_| Ok(None))?;
             self.perform(index, &node, step, &now)?;
             if matches!(step, Step::Update | Step::Reboot) {
                 self.await_quorum_with(&node)?;
@@ -93,7 +99,55 @@ impl Leader<'_> {
             report::measure(&mut self.roll.nodes[index], &self.watch.until(|_| Ok(None))?);
             self.save()?;
         }
+        self.inspect(None)?;
         report::finish(&mut self.watch, &mut self.roll, State::Done)
+    }
+
+    /// Fails if there is a new alarm, or one about this node.
+    fn check_alarms(&mut self, node: Option<&str>) -> Result<(), Problem> {
+        let seen = self.roll.seen.clone().unwrap_or_default();
+        self.watch.poll(|session| {
+            let mut new = alarms::since(session, &seen)?.into_iter();
+            new.find(|it| node.is_none_or(|node| it.node == node)).map_or(Ok(None), |it| Err(failed(it.text)))
+        })
+    }
+
+    /// The same, with fresh reports of the hosts.
+    fn inspect(&mut self, node: Option<&str>) -> Result<(), Problem> {
+        self.check_alarms(node)?;
+        let mut ongoing = alarms::ongoing(&steps::verify(&mut self.watch, CheckAction::Passive)?.1);
+        if !ongoing.is_empty() {
+            // a copy that a probe has found stays in the reports until the next probe
+            ongoing = alarms::ongoing(&steps::verify(&mut self.watch, CheckAction::Agents)?.1);
+        }
+        self.check_alarms(node)?;
+        report::add_findings(&mut self.roll, ongoing.clone());
+        if ongoing.is_empty() || node.is_some() { Ok(()) } else { Err(failed(ongoing.join("\n"))) }
+    }
+
+    /// After an alarm nothing more is taken out of service. A node that is not involved is still put back.
+    fn permit(&mut self, node: &str, step: Step) -> Result<(), Problem> {
+        match step {
+            Step::Drain => {
+                if self.roll.reboot {
+                    self.check_alarms(None)?;
+                    self.await_job(node, &Job::Check(hosts::order(&self.roll)), "to allow a reboot")?;
+                }
+                self.inspect(None)
+            }
+            Step::Pending => self.check_alarms(None),
+            Step::Stop => self.inspect(None),
+            Step::Update | Step::Reboot => self.check_alarms(None).inspect_err(|_| {
+                if hosts::rejoins(node).is_ok_and(|it| !it) {
+                    let _ = start_cluster(node);
+                }
+            }),
+            Step::Undrain => {
+                steps::await_join(&mut self.watch, node)?;
+                self.inspect(Some(node))
+            }
+            Step::Start | Step::Done => Ok(()),
+        }
     }
 
     fn perform(&mut self, index: usize, node: &str, step: Step, now: &Snapshot) -> Result<(), Problem> {
@@ -111,7 +165,8 @@ impl Leader<'_> {
             Step::Update => self.update(node),
             Step::Reboot => {
                 let key = self.roll.id.clone();
-                self.await_job(node, &Job::Reboot { key }, "to come back from its reboot")
+                self.await_job(node, &Job::Reboot { key }, "to come back from its reboot")?;
+                self.check_units(node, "reboot")
             }
             Step::Start => start_cluster(node),
             Step::Undrain => steps::undrain(&mut self.watch, node, allow_differences),
@@ -151,11 +206,16 @@ impl Leader<'_> {
                 })
             }
             Err(problem) => Err(problem),
-            Ok(()) => hosts::check_units(&self.watch.until(|_| Ok(None))?, node).inspect_err(|_| {
-                // if it joined with a second copy, the cluster would restart the first. A host of 0.4.0 stays out anyway
-                let _ = hosts::ask(node, &Request::Roll(Job::Hold));
-            }),
+            Ok(()) => self.check_units(node, "script"),
         }
+    }
+
+    fn check_units(&mut self, node: &str, step: &str) -> Result<(), Problem> {
+        hosts::check_units(&self.watch.until(|_| Ok(None))?, node, step).inspect_err(|problem| {
+            report::add_findings(&mut self.roll, problem.message.split(": ").next().map(str::to_owned));
+            // if it joined with a second copy, the cluster would restart the first. A host of 0.4.0 stays out anyway
+            let _ = hosts::ask(node, &Request::Roll(Job::Hold));
+        })
     }
 
     /// The quorum may need the vote of this node. A host of 0.4.0 does not rejoin by itself.
@@ -177,11 +237,26 @@ impl Leader<'_> {
     }
 
     fn await_job(&mut self, node: &str, job: &Job, what: &str) -> Result<(), Problem> {
-        let pending = |_: &Snapshot| {
+        let (guard, roll) = (self.watch.guard, &mut self.roll);
+        self.watch.poll(|session| {
+            let now = Snapshot::of(session)?;
+            if !now.has_joined() {
+                return Ok(Some("this node to join the cluster".to_owned()));
+            }
+            guard(&now.configuration)?;
+            // the host would reboot as soon as the inhibitor is gone, whatever has happened meanwhile
+            if let Some(seen) = roll.seen.as_ref().filter(|_| roll.inhibited.is_some())
+                && let Some(alarm) = alarms::since(session, seen)?.into_iter().next()
+            {
+                return Err(failed(alarm.text));
+            }
             let note = hosts::pending(node, job.clone())?;
+            let inhibited = note.clone().filter(|it| it.starts_with(INHIBITED));
+            if std::mem::replace(&mut roll.inhibited, inhibited) != roll.inhibited && now.live.quorate {
+                session.edit(steps::CLIENT, |it| guard(it).map(|()| roll.write(it)))?;
+            }
             Ok(note.map(|note| format!("{node} {what} ({})", note.trim()).replace(" ()", "")))
-        };
-        self.watch.until(pending).map(drop)
+        })
     }
 
     /// The new leader starts first: if this one dies in between, it is still the leader.
@@ -206,10 +281,15 @@ impl Leader<'_> {
 
     fn stop(&mut self, problem: Problem) -> Result<(), Problem> {
         println!("{problem}");
-        if let Some((index, now)) = self.roll.current().zip(Snapshot::of(self.watch.session).ok()) {
-            report::measure(&mut self.roll.nodes[index], &now);
+        if let Ok(now) = Snapshot::of(self.watch.session) {
+            if let Some(index) = self.roll.current() {
+                report::measure(&mut self.roll.nodes[index], &now);
+            }
             self.roll.services = report::placement(&now);
         }
+        // --resume and --abort add what cannot be read now
+        let _ = report::add_alarms(self.watch.session, &mut self.roll);
+        self.roll.inhibited = None;
         (self.roll.state, self.roll.error) = (State::Stopped, Some(problem.message));
         self.roll.ended = Some(clock::now().timestamp());
         self.watch.timeout = OWN_NODE;

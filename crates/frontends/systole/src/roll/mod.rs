@@ -18,7 +18,7 @@ use commands::{Problem, Session, clock, exit};
 
 use self::hosts::failed;
 use crate::drain::mark::Mark;
-use crate::drain::{Options, steps};
+use crate::drain::{Options, alarms, steps};
 use crate::format::Format;
 
 #[derive(Debug, clap::Args)]
@@ -147,6 +147,7 @@ fn begin(watch: &mut Watch<'_>, arguments: &Arguments, node: String) -> Result<(
     }
     eprint!("{text}");
     confirm(arguments, "Begin?")?;
+    roll.seen = Some(alarms::keys(watch.session)?);
     roll.began = clock::now().timestamp();
     watch.session.edit(steps::CLIENT, |it| no_other(it).map(|()| roll.write(it)))?;
     launch(watch, arguments, roll)
@@ -159,7 +160,9 @@ fn existing(configuration: &Configuration) -> Result<Roll, Problem> {
 
 /// A leader that is still alive sees the new token, and exits.
 fn resume(watch: &mut Watch<'_>, arguments: &Arguments, node: String) -> Result<(), Problem> {
-    let shown = existing(&Configuration::new(watch.session.cib()?))?;
+    let mut shown = existing(&Configuration::new(watch.session.cib()?))?;
+    report::add_alarms(watch.session, &mut shown)?;
+    shown.findings.iter().for_each(|text| eprintln!("During this roll: {}", commands::plain(text)));
     let left =
         Vec::from_iter(shown.nodes.iter().filter(|it| it.step != Step::Done).map(|it| &*it.node)).join(", ");
     eprint!("{}", plan::text(&shown, &[]).replace(":\n", &format!(". Left: {}\n", commands::plain(&left))));
@@ -175,6 +178,7 @@ fn resume(watch: &mut Watch<'_>, arguments: &Arguments, node: String) -> Result<
             (roll.state != State::Running, crate::drain::mark::drained(configuration));
         (roll.state, roll.error, roll.ended) = (State::Running, None, None);
         roll.services.clear();
+        (roll.findings, roll.seen) = (shown.findings.clone(), shown.seen.clone());
         roll.allow_differences |= arguments.options.allow_differences;
         roll.timeout = arguments.options.timeout.unwrap_or(roll.timeout);
         // the node may be in service again
@@ -249,6 +253,7 @@ fn put_back(watch: &mut Watch<'_>, roll: &Roll, index: usize) -> Result<(), Prob
 
 /// Prints each step until the roll ends. The cluster on this node may be stopped meanwhile.
 fn follow(arguments: &Arguments, mut last: Option<Roll>) -> Result<(), Problem> {
+    explain_interrupt();
     let (mut shown, mut detail) = (0, String::new());
     loop {
         let now =
@@ -286,6 +291,20 @@ fn follow(arguments: &Arguments, mut last: Option<Roll>) -> Result<(), Problem> 
     }
 }
 
+/// Ctrl-C ends only this command, which has to say so.
+fn explain_interrupt() {
+    use tokio::signal::unix::{SignalKind, signal};
+    const INTERRUPTED: i32 = 130;
+    std::thread::spawn(|| -> Option<()> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build().ok()?;
+        runtime.block_on(async { signal(SignalKind::interrupt()).ok()?.recv().await })?;
+        eprintln!(
+            "\nThe roll continues. 'systole roll --watch' follows it, and 'systole roll --abort' ends it."
+        );
+        std::process::exit(INTERRUPTED)
+    });
+}
+
 fn no_report() -> Problem {
     Problem::new(exit::NO_SUCH, "no roll is in progress, and this host has no report of one")
 }
@@ -313,6 +332,9 @@ fn awaited(roll: &Roll, now: Option<&Snapshot>) -> Option<String> {
     }
     if !now.is_online(&roll.leader) {
         return Some(roll.summary(|_| false));
+    }
+    if let Some(note) = &roll.inhibited {
+        return Some(format!("waiting, because {}", commands::plain(note)));
     }
     if let Some(note) = roll.rejoined(|node| now.is_online(node)) {
         return Some(note);

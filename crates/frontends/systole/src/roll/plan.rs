@@ -11,7 +11,7 @@ use view::preview::{self, Preview, Trial};
 use super::hosts;
 use crate::drain::judge::{self, Hosts};
 use crate::drain::mark::{self, Mark};
-use crate::drain::steps;
+use crate::drain::{alarms, steps};
 
 /// What is expected for one node.
 pub struct Expected {
@@ -60,7 +60,15 @@ pub fn make(
         "not all nodes are fit",
         in_service.flat_map(|node| judge::fitness(&now, hosts, node)).collect(),
     )?;
-    let warnings = |node: String| Ok((steps::judge(watch, &now, hosts, &node)?.warnings, node));
+    judge::refuse("a roll cannot begin", alarms::ongoing(&table))?;
+    let warnings = |node: String| {
+        let mut warnings = steps::judge(watch, &now, hosts, &node)?.warnings;
+        if order.reboot {
+            let note = hosts::pending(&node, host::roll::Job::Check(order.clone()))?;
+            warnings.extend(note.map(|it| format!("the roll waits while {}", commands::plain(&it))));
+        }
+        Ok((warnings, node))
+    };
     let mut left: Vec<(Vec<String>, String)> =
         nodes.into_iter().map(warnings).collect::<Result<_, Problem>>()?;
     let mut expected = Vec::new();

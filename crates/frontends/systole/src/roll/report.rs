@@ -5,12 +5,32 @@ use std::collections::{BTreeMap, BTreeSet};
 use client::Client;
 use commands::roll::{Interruption, Roll, State, Step, Visit};
 use commands::watch::{Snapshot, Watch};
-use commands::{Problem, clock};
+use commands::{Problem, Session, clock};
 use view::incidents::Fields;
 use view::preview::duration;
 
 use super::hosts;
-use crate::drain::steps;
+use crate::drain::{alarms, steps};
+
+/// The state is in the CIB, and a fencing can fail over and over.
+const MAX_FINDINGS: usize = 50;
+
+pub fn add_findings(roll: &mut Roll, texts: impl IntoIterator<Item = String>) {
+    for text in texts {
+        if roll.findings.len() < MAX_FINDINGS && !roll.findings.contains(&text) {
+            roll.findings.push(text);
+        }
+    }
+}
+
+/// Puts the new alarms into the report. They do not stop the roll again.
+pub fn add_alarms(session: &mut Session, roll: &mut Roll) -> Result<(), Problem> {
+    let Some(seen) = &mut roll.seen else { return Ok(()) };
+    let new = alarms::since(session, seen)?;
+    seen.extend(new.iter().map(|it| it.key.clone()));
+    add_findings(roll, new.into_iter().map(|it| it.text));
+    Ok(())
+}
 
 pub fn now_ms() -> u64 {
     jiff::Timestamp::now().as_millisecond().unsigned_abs()
@@ -34,6 +54,20 @@ impl Edge {
             _ => return None,
         };
         Some(Edge { at, node: event.field("node").to_owned(), was_up, is_up })
+    }
+}
+
+/// A service on a lost node has no stop. It was there if its next edge is a start that follows no stop, or if it had started there.
+fn add_losses(edges: &mut Vec<Edge>, losses: &[(u64, &str)]) {
+    for (index, &(at, node)) in losses.iter().enumerate() {
+        edges.sort_by_key(|it| it.at);
+        let (before, after) = edges.split_at(edges.partition_point(|it| it.at <= at));
+        let is_last_before = |start: &Edge| losses.get(index + 1).is_none_or(|next| next.0 > start.at);
+        let was_there = match before.last() {
+            Some(last) => last.is_up && last.node == node,
+            None => after.first().is_some_and(|it| !it.was_up && is_last_before(it)),
+        };
+        edges.extend(was_there.then(|| Edge { at, node: node.to_owned(), was_up: true, is_up: false }));
     }
 }
 
@@ -75,9 +109,16 @@ pub fn measure(visit: &mut Visit, now: &Snapshot) {
     for event in events.iter().filter(|it| it.time_ms >= began && it.is("operation_done")) {
         by_service.entry(event.resource()).or_default().push(event);
     }
+    let views = events.iter().filter(|it| it.time_ms >= began && it.is("view"));
+    let losses = views.flat_map(|it| it.field("lost").lines().map(|node| (it.time_ms, node)));
+    let is_fenced = |&(_, node): &(u64, &str)| {
+        now.live.fencing.iter().any(|it| it.target == node && it.at_ms.unsigned_abs() >= began)
+    };
+    let losses = Vec::from_iter(losses.filter(is_fenced));
     let of_service = |it: &view::health::copies::Copies| {
         let events = by_service.get(&*it.service.id).into_iter().flatten();
-        let edges = events.filter_map(|event| Edge::of(event, it.service.promotable)).collect();
+        let mut edges = events.filter_map(|event| Edge::of(event, it.service.promotable)).collect();
+        add_losses(&mut edges, &losses);
         gaps(&it.service.id, edges, it.serving().map(|it| it.node.clone()).collect())
     };
     visit.interruptions = now.survey.services.iter().flat_map(of_service).collect();
@@ -92,6 +133,8 @@ pub fn placement(now: &Snapshot) -> BTreeMap<String, Vec<String>> {
 pub fn finish(watch: &mut Watch<'_>, roll: &mut Roll, state: State) -> Result<(), Problem> {
     roll.services = placement(&watch.until(|_| Ok(None))?);
     (roll.state, roll.ended) = (state, Some(clock::now().timestamp()));
+    add_alarms(watch.session, roll)?;
+    (roll.seen, roll.inhibited) = (None, None);
     hosts::keep(roll)?;
     let guard = watch.guard;
     watch.session.edit(steps::CLIENT, |it| guard(it).map(|()| Roll::remove(it)))
@@ -115,7 +158,13 @@ pub fn text(roll: &Roll) -> String {
             None => format!("    {} has been down since {}", it.service, clock::time_of_day(it.began_ms)),
         }));
     }
-    if roll.nodes.iter().all(|it| it.interruptions.is_empty()) {
+    if !roll.findings.is_empty() {
+        lines.push("During this roll:".to_owned());
+        lines.extend(roll.findings.iter().map(|it| format!("  {it}")));
+        lines.push(
+            "Outages from these may be longer than shown, or missing: see 'systole incidents'.".to_owned(),
+        );
+    } else if roll.nodes.iter().all(|it| it.interruptions.is_empty()) {
         lines.push("No service was interrupted.".to_owned());
     }
     let mut by_place: BTreeMap<&[String], Vec<&str>> = BTreeMap::new();

@@ -94,19 +94,26 @@ pub(super) fn run(places: &Places, name: &str, key: &str) -> io::Result<Option<S
     last.result.unwrap_or(Ok(())).map(|()| None).map_err(io::Error::other)
 }
 
+/// The unit refuses `systemctl stop`, but gives way to one that conflicts with it.
 fn forget_unit() {
-    for verb in ["stop", "reset-failed"] {
-        // it fails if the unit is gone
-        let _ = output(&["systemctl", verb, UNIT]);
-    }
+    let [conflicts, after] = ["Conflicts", "After"].map(|it| format!("--property={it}={UNIT}"));
+    // the next start reports it if the unit stays
+    let _ = output(&["systemd-run", "--quiet", "--wait", "--collect", &conflicts, &after, "true"]);
+    let _ = output(&["systemctl", "reset-failed", UNIT]);
 }
 
 fn start(script: &Path, log: &Path) -> io::Result<()> {
     forget_unit();
     files::replace(log, b"", files::PRIVATE, None)?;
     let to_log = format!("--property=StandardOutput=file:{}", log.display());
-    let options =
-        ["--property=RemainAfterExit=yes", "--property=KillMode=process", "--setenv=HOME=/root", &to_log];
+    let options = [
+        "--property=RemainAfterExit=yes",
+        // needrestart would restart the script that has upgraded its own shell
+        "--property=RefuseManualStop=yes",
+        "--property=KillMode=process",
+        "--setenv=HOME=/root",
+        &to_log,
+    ];
     output(
         &[&["systemd-run", "--quiet", "--unit", UNIT], &options[..], &["--", &script.to_string_lossy()]]
             .concat(),
