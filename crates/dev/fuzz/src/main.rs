@@ -17,7 +17,7 @@ fuzz TARGET --minimize FILE                     make an input smaller that makes
 fuzz TARGET FILE...                             feed these files
 fuzz TARGET --large MIB                         feed documents of this size in the shapes hardest to read
 
-targets: xml, cib, plan, crm, remote, report, check, unit
+targets: xml, cib, plan, crm, remote, report, check, unit, table
 --cuts   (plan) also report valid configurations whose plan had to be cut
 
 What is found is saved in the temporary folder. Exit status: 0 nothing found, 1 something, 2 usage.

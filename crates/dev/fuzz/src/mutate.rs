@@ -14,6 +14,7 @@ pub fn mutate(target: Target, parents: &[Vec<u8>], random: &mut Random) -> Vec<u
         Target::Unit => return crate::unit::generate(random),
         Target::Crm => return crate::crm::mutate(parents, random),
         Target::Report => return crate::report::mutate(parents, random),
+        Target::Table => return mutate_bytes(checks::table::SHIPPED.into(), parents, random),
         _ => {}
     }
     let tree_edits = if target == Target::Xml { random.below(4) == 0 } else { random.below(40) != 0 };

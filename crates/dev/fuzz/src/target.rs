@@ -34,13 +34,15 @@ pub enum Target {
     Check,
     /// The properties of a systemd unit.
     Unit,
+    /// The table of the host checks.
+    Table,
 }
 
 /// What an input brought to light, as short texts without its own names.
 pub type Features = BTreeSet<String>;
 
 impl Target {
-    pub const ALL: [Target; 8] = [
+    pub const ALL: [Target; 9] = [
         Target::Xml,
         Target::Cib,
         Target::Plan,
@@ -49,6 +51,7 @@ impl Target {
         Target::Report,
         Target::Check,
         Target::Unit,
+        Target::Table,
     ];
 
     pub fn name(self) -> &'static str {
@@ -61,6 +64,7 @@ impl Target {
             Target::Report => "report",
             Target::Check => "check",
             Target::Unit => "unit",
+            Target::Table => "table",
         }
     }
 
@@ -78,8 +82,18 @@ impl Target {
             Target::Report => crate::report::feed(input),
             Target::Check => crate::check::feed(input),
             Target::Unit => crate::unit::feed(input),
+            Target::Table => feed_table(input),
         }
     }
+}
+
+fn feed_table(input: &[u8]) -> Features {
+    let mut table = checks::table::Table::default();
+    let errors = table.add(&String::from_utf8_lossy(input));
+    let rows = ["systemd:nginx", "ocf:heartbeat:pgsql"].into_iter().flat_map(|agent| table.rows(agent));
+    let kinds =
+        rows.filter(|it| it.expand(&Default::default()).is_some()).map(|it| it.kind.name().to_owned());
+    errors.iter().map(|it| template(&it.1)).chain(kinds).collect()
 }
 
 fn feed_xml(input: &[u8]) -> Features {

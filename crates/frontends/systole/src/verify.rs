@@ -20,12 +20,12 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole verify                 all services on all nodes, with their agents' own checks\n  systole verify web --passive   only one service, and without calling its agent\n  systole verify web --accept config:/etc/web.conf\n  systole verify web --clear     after you have fixed the cause of a failed start\n  systole verify --alerts        send a test event to each alert\n\nExits with 1 if a check has failed or has a warning. An unknown result does not count."
+    after_help = "Examples:\n  systole verify                 all services on all nodes, with their own configuration tests\n  systole verify web --passive   only one service, and without calling its agent\n  systole verify web --accept config:/etc/web.conf\n  systole verify web --clear     after you have fixed the cause of a failed start\n  systole verify --alerts        send a test event to each alert\n\nExits with 1 if a check has failed or has a warning. Unknown results, notes and untried nodes do not count."
 )]
 pub struct Arguments {
     /// Primitives, groups, clones or bundles; with --alerts, alerts. Default: all
     names: Vec<String>,
-    /// Call no agent
+    /// Call no agent, and run no configuration test
     #[arg(long, group = "action")]
     passive: bool,
     /// Forget failed starts, failed migrations and second copies

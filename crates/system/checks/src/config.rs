@@ -43,15 +43,20 @@ pub(crate) struct Filter {
 }
 
 impl Filter {
-    /// Of the files as they are, and of their lines that should be the same everywhere.
+    /// Of the files as they are, of their lines that should be the same everywhere, and of those without their layout.
+    /// Release 0.4.0 has only the first two.
     pub fn digests(&self, contents: &[Vec<u8>], ignored: &[String]) -> Vec<Vec<u8>> {
-        let mut common = String::new();
+        let (mut common, mut plain) = ("common\0".to_owned(), "plain\0".to_owned());
         for text in contents.iter().map(|it| String::from_utf8_lossy(it)) {
-            for line in text.lines().map(str::trim).filter(|it| self.counts(it, ignored)) {
-                common.extend([line, "\n"]);
+            for line in text.lines().map(str::trim) {
+                for (all, line) in [(&mut common, line), (&mut plain, &without_layout(line))] {
+                    if self.counts(line, ignored) {
+                        all.extend([line, "\n"]);
+                    }
+                }
             }
         }
-        vec![digest(&contents.join(&0)), digest(format!("common\0{common}").as_bytes())]
+        vec![digest(&contents.join(&0)), digest(common.as_bytes()), digest(plain.as_bytes())]
     }
 
     fn counts(&self, line: &str, ignored: &[String]) -> bool {
@@ -61,6 +66,35 @@ impl Filter {
             && !ignored.iter().any(|it| it == first)
             && !self.host_words.iter().any(|word| mentions(line, word))
     }
+}
+
+/// Without a comment at its end, and with no more spaces than separate its words. Quoted text stays as it is.
+fn without_layout(line: &str) -> String {
+    const SEPARATORS: [char; 5] = ['=', ';', ',', '{', '}'];
+    let (mut plain, mut quote, mut has_gap) = (String::new(), None, false);
+    for (at, letter) in line.char_indices() {
+        if quote.is_some() {
+            quote.take_if(|it| *it == letter && !plain.ends_with('\\'));
+        } else if letter.is_whitespace() {
+            has_gap = true;
+            continue;
+        } else if (has_gap || at == 0 || plain.ends_with(';')) && is_comment(&plain, &line[at..]) {
+            break;
+        } else {
+            if has_gap && !SEPARATORS.contains(&letter) && !plain.ends_with(SEPARATORS) {
+                plain.push(' ');
+            }
+            (quote, has_gap) = (Some(letter).filter(|it| ['"', '\''].contains(it)), false);
+        }
+        plain.push(letter);
+    }
+    plain
+}
+
+/// In `password #1`, it is a value.
+fn is_comment(before: &str, rest: &str) -> bool {
+    let has_value = || before.contains([' ', '=', ';', '{', '}']) && !before.ends_with('=');
+    rest.starts_with("# ") || rest.starts_with("// ") || rest.starts_with('#') && has_value()
 }
 
 fn mentions(line: &str, word: &str) -> bool {
@@ -80,6 +114,20 @@ mod tests {
             filter.digests(&[text.into()], &["server-id".to_owned()])
         };
         of(one, "10.0.0.1").iter().zip(of(other, "10.0.0.2")).any(|(one, other)| *one == other)
+    }
+
+    #[test]
+    fn layout_and_comments_may_differ() {
+        assert!(is_same("listen 80;\na=1\nb 2", "listen \t 80 ; # for node1\na = 1 #why\n// c\nb 2 // d"));
+        for (one, other) in [
+            ("a 'b c'", "a 'b  c'"),
+            ("a \"x # 1\"", "a \"x # 2\""),
+            ("key #1", "key #2"),
+            ("a = #1", "a = #2"),
+            ("a b", "ab"),
+        ] {
+            assert!(!is_same(one, other), "{one}");
+        }
     }
 
     #[test]

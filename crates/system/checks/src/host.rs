@@ -15,10 +15,15 @@ use crate::config::{self, Filter, MAX_BYTES};
 use crate::needs::{Need, Wanted};
 use crate::network::Network;
 use crate::table::Kind;
-use crate::{Found, Input, units};
+use crate::{Found, Input, access, units};
 
 /// The kernel's limit.
 const MAX_LINKS: usize = 40;
+
+/// The kernel reads so many bytes of a script's first line.
+const MAX_SHEBANG: u64 = 256;
+
+pub(crate) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 pub(crate) struct Host {
     search: SearchPath,
@@ -52,7 +57,7 @@ impl Host {
             .filter_map(|it| it.split('.').next())
             .filter(|it| !it.is_empty())
             .map(str::to_owned);
-        let path = format!("{}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", input.path);
+        let path = format!("{}:{PATH}", input.path);
         Host {
             search: SearchPath {
                 ocf: input.ocf.clone(),
@@ -99,7 +104,8 @@ impl Host {
             Kind::Config => self.config(need),
             Kind::MountPoint => self.mount_point(need),
             Kind::Boot => units::at_boot(subject),
-            Kind::Link | Kind::Provides => Found::default(),
+            Kind::Readable | Kind::Writable => self.access(need),
+            Kind::Link | Kind::Provides | Kind::Test => Found::default(),
         }
     }
 
@@ -149,12 +155,66 @@ impl Host {
         }
     }
 
+    /// Empty for a missing file; `None` if it cannot be read.
+    pub fn text(&self, path: &Path) -> Option<String> {
+        match self.find(path) {
+            Place::Here(path, _) => {
+                Some(String::from_utf8_lossy(&config::read(&path, MAX_BYTES).ok()?).into_owned())
+            }
+            Place::Missing => Some(String::new()),
+            _ => None,
+        }
+    }
+
+    fn access(&self, need: &Need) -> Found {
+        match self.find(Path::new(&need.subject)) {
+            Place::Here(path, _) if path.is_absolute() => Found {
+                items: Vec::from_iter(access::item(need, &path).map(|it| (it, Vec::new()))),
+                ..Found::default()
+            },
+            Place::Missing if need.kind == Kind::Writable && need.user.is_some() || !need.optional => {
+                missing(need)
+            }
+            _ => Found::default(),
+        }
+    }
+
     fn program(&self, need: &Need) -> Found {
-        let name = need.subject.split_whitespace().next().unwrap_or_default();
+        let mut found = self.executable(need);
+        let head =
+            found.programs.first().and_then(|it| config::read(it, MAX_SHEBANG).ok()).unwrap_or_default();
+        let head = String::from_utf8_lossy(&head);
+        let line = head.strip_prefix("#!").and_then(|it| it.split('\n').next()).unwrap_or_default();
+        let mut words = line.split([' ', '\t']).filter(|it| !it.is_empty());
+        let interpreter = match words.next() {
+            // the service may have another PATH
+            Some("/usr/bin/env") => {
+                words.find(|it| !it.starts_with('-') && !it.contains('=')).map(|it| (it, true))
+            }
+            path => path.map(|it| (it, need.optional)),
+        };
+        if let Some((name, optional)) = interpreter {
+            let mut other = self.executable(&Need::new(Kind::Program, name.replace('\r', "^M"), optional));
+            other
+                .issues
+                .iter_mut()
+                .for_each(|it| it.text += &format!(" (the interpreter of {})", need.subject));
+            found.add(other);
+        }
+        found
+    }
+
+    /// The subject is a path, which may have spaces, or a command line.
+    fn executable(&self, need: &Need) -> Found {
+        let name = match self.find(Path::new(&need.subject)) {
+            Place::Here(..) => &need.subject,
+            _ => need.subject.split_whitespace().next().unwrap_or_default(),
+        };
         let is_executable = |data: &Metadata| data.is_file() && data.mode() & 0o111 != 0;
+        let at = |path: &Path| Found { programs: [path.to_owned()].into(), ..present(need, Vec::new()) };
         if name.contains('/') {
-            return self.path(need, Path::new(name), |_, data| match is_executable(data) {
-                true => present(need, Vec::new()),
+            return self.path(need, Path::new(name), |path, data| match is_executable(data) {
+                true => at(path),
                 false if need.optional => missing(need),
                 false => failed(
                     need,
@@ -163,8 +223,11 @@ impl Host {
                 ),
             });
         }
-        let has = |directory: &PathBuf| matches!(self.find(&directory.join(name)), Place::Here(_, data) if is_executable(&data));
-        if self.programs.iter().any(has) { present(need, Vec::new()) } else { missing(need) }
+        let within = |directory: &PathBuf| match self.find(&directory.join(name)) {
+            Place::Here(path, data) if is_executable(&data) => Some(at(&path)),
+            _ => None,
+        };
+        self.programs.iter().find_map(within).unwrap_or_else(|| missing(need))
     }
 
     fn agent(&self, need: &Need) -> Found {
@@ -272,15 +335,32 @@ impl Host {
             .map(|it| config::read(it, MAX_BYTES))
             .collect::<Result<Vec<_>, _>>()
         {
-            Ok(contents) => present(need, self.filter.digests(&contents, &need.ignored)),
+            Ok(contents) => {
+                let mut found = present(need, self.filter.digests(&contents, &need.ignored));
+                for (file, content) in files.iter().zip(contents).filter(|_| need.subject.contains('*')) {
+                    let name = path.with_file_name(file.file_name().unwrap_or_default());
+                    let one = Need::new(need.kind, name.to_string_lossy(), true);
+                    found.add(present(&one, self.filter.digests(&[content], &need.ignored)));
+                }
+                found
+            }
             Err(error) => unreadable(need, &error),
         };
         let Some((directory, pattern)) =
             path.parent().zip(path.file_name().and_then(|it| it.to_str()).filter(|it| it.contains('*')))
         else {
-            return self.path(need, path, |path, data| {
+            let mut found = self.path(need, path, |path, data| {
                 if data.is_file() { of_files(vec![path.to_owned()]) } else { present(need, Vec::new()) }
             });
+            // a file of variables that is absent equals one that has only comments
+            if path.starts_with("/etc/default") || path.starts_with("/etc/sysconfig") {
+                found
+                    .items
+                    .iter_mut()
+                    .filter(|it| it.0.missing)
+                    .for_each(|it| it.1 = self.filter.digests(&[], &[]));
+            }
+            return found;
         };
         self.path(need, directory, |directory, _| {
             let is_file = |it: &PathBuf| matches!(self.find(it), Place::Here(_, data) if data.is_file());
@@ -358,7 +438,7 @@ fn has_account(kind: Kind, name: &str) -> bool {
     }
 }
 
-fn item(need: &Need, missing: bool) -> ComparedItem {
+pub(crate) fn item(need: &Need, missing: bool) -> ComparedItem {
     ComparedItem {
         kind: need.kind.name().to_owned(),
         subject: need.subject.clone(),
@@ -369,12 +449,12 @@ fn item(need: &Need, missing: bool) -> ComparedItem {
 
 fn present(need: &Need, digests: Vec<Vec<u8>>) -> Found {
     let is_compared = need.optional || !digests.is_empty();
-    Found { issues: Vec::new(), items: Vec::from_iter(is_compared.then(|| (item(need, false), digests))) }
+    Found { items: Vec::from_iter(is_compared.then(|| (item(need, false), digests))), ..Found::default() }
 }
 
 fn missing(need: &Need) -> Found {
     match need.optional {
-        true => Found { issues: Vec::new(), items: vec![(item(need, true), Vec::new())] },
+        true => Found { items: vec![(item(need, true), Vec::new())], ..Found::default() },
         false => Found::issue(view::health::hosts::missing(need.kind.name(), &need.subject, Impact::Failed)),
     }
 }
@@ -456,6 +536,17 @@ mod tests {
             let fix = host.check(&Need::new(kind, path.to_str().unwrap(), false)).issues.remove(0).fix;
             std::process::Command::new("sh").args(["-c", &fix]).current_dir(&root).status().unwrap();
             assert_eq!(impacts(&host, kind, &path), [], "{fix}");
+        }
+    }
+
+    #[test]
+    fn a_script_needs_its_interpreter() {
+        let (root, host) = (tempfile::tempdir().unwrap(), Host::new(&Input::default(), &Wanted::default()));
+        let path = root.path().join("my app");
+        for (line, count) in [("/bin/sh -e", 0), (" /no/such/shell", 1), ("/bin/sh\r", 1)] {
+            fs::write(&path, format!("#!{line}\n")).unwrap();
+            fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+            assert_eq!(impacts(&host, Kind::Program, &path), vec![Impact::Failed; count], "{line}");
         }
     }
 

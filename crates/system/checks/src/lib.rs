@@ -1,12 +1,15 @@
 //! The passive checks of one host: does it have what each resource needs? (`docs/operate/health.md`)
 //!
 //! They read files and change nothing. A daemon runs them in a child process, which a hanging mount or user database can hold
-//! up without harm.
+//! up without harm. Only those of [`active`] run the programs of services.
 
+mod access;
+pub mod active;
 mod config;
 mod host;
 mod needs;
 mod network;
+mod ports;
 pub mod table;
 mod unit_resources;
 mod units;
@@ -25,6 +28,9 @@ use needs::Need;
 
 /// The checks wait so long for the host's disks and user database.
 pub const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// They wait so long for the list of listening sockets, in addition.
+const PORTS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What to check.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -52,6 +58,8 @@ pub struct Input {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Output {
     pub issues: Vec<HostIssue>,
+    pub notes: Vec<String>,
+    pub listeners: Vec<api::Listener>,
     pub resources: Vec<Checked>,
     /// The programs of the configured alerts.
     pub alerts: Vec<String>,
@@ -66,7 +74,7 @@ pub struct Checked {
     /// The full name of its systemd unit.
     pub unit: Option<String>,
     pub issues: Vec<HostIssue>,
-    /// Each with no digest or two. Their `versions` are empty.
+    /// Each with no digest or three. Their `versions` are empty.
     pub items: Vec<(ComparedItem, Vec<String>)>,
     /// Changes with anything that was looked at. It has no key, so it must not leave the host.
     pub fingerprint: String,
@@ -79,16 +87,21 @@ struct Found {
     issues: Vec<HostIssue>,
     /// With the SHA-256 digests of the content.
     items: Vec<(ComparedItem, Vec<Vec<u8>>)>,
+    /// The files of the programs.
+    programs: BTreeSet<PathBuf>,
+    context: Option<access::Context>,
 }
 
 impl Found {
     fn issue(issue: HostIssue) -> Found {
-        Found { issues: vec![issue], items: Vec::new() }
+        Found { issues: vec![issue], ..Found::default() }
     }
 
     fn add(&mut self, other: Found) {
         self.issues.extend(other.issues);
         self.items.extend(other.items);
+        self.programs.extend(other.programs);
+        self.context = other.context.or(self.context.take());
     }
 }
 
@@ -110,15 +123,30 @@ pub async fn run(input: Input) -> Result<Output, String> {
     let document = xml::Document::parse(&input.cib).map_err(|error| error.to_string())?;
     let (cib, _) = cib::Cib::from_document(&document);
     let (table, mut issues) = table::Table::of_host(&input.tables);
-    let wanted = needs::all(&cib, &table, &input);
+    let mut wanted = needs::all(&cib, &table, &input);
     let host = Arc::new(Host::new(&input, &wanted));
     let all = wanted.resources.iter().flat_map(|it| &it.needs).chain(&wanted.alerts);
-    let (results, hanging) = check_each(&host, all.cloned().collect(), &input.hanging).await;
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
+    let (mut results, mut hanging) =
+        check_each(&host, all.cloned().collect(), &input.hanging, deadline).await;
+    if hanging.is_empty() {
+        for it in &mut wanted.resources {
+            it.needs.extend(access::needs(it.needs.iter().map(|need| (need, &results[need]))));
+        }
+        let added = wanted.resources.iter().flat_map(|it| &it.needs).filter(|it| !results.contains_key(it));
+        let more;
+        (more, hanging) = check_each(&host, added.cloned().collect(), &input.hanging, deadline).await;
+        results.extend(more);
+    }
+    let listeners = listeners(&host, &wanted.resources, &results).await;
+    let unused = table.origins().filter(|it| !wanted.used_rows.contains(*it));
+    let notes = unused.map(|it| format!("{it} is not used: no resource has that agent and those parameters, or a later row replaces it")).collect();
     issues.extend(wanted.alerts.iter().flat_map(|need| results[need].issues.clone()));
     let key = ring::hmac::Key::new(ring::hmac::HMAC_SHA256, input.key.as_bytes());
     let checked = wanted.resources.into_iter().map(|it| {
         let mut found = Found::default();
-        it.needs.iter().for_each(|need| found.add(results[need].clone()));
+        // of two items for one file, that of the later row stays
+        it.needs.iter().rev().for_each(|need| found.add(results[need].clone()));
         found.issues.retain(|issue| issue.kind != "boot" || !it.runs_everywhere);
         found.issues.sort();
         found.issues.dedup();
@@ -140,15 +168,39 @@ pub async fn run(input: Input) -> Result<Output, String> {
             issues: found.issues,
             items: items.collect(),
             fingerprint,
-            call: it.call,
+            call: it.call.map(|call| Call {
+                programs: found.programs,
+                library_path: found.context.and_then(|it| it.library_path),
+                ..call
+            }),
         }
     });
     Ok(Output {
         issues,
+        notes,
+        listeners,
         resources: checked.collect(),
         alerts: wanted.alerts.into_iter().map(|it| it.subject).collect(),
         hanging,
     })
+}
+
+/// None if no resource is a unit.
+async fn listeners(
+    host: &Host,
+    resources: &[needs::Resource],
+    results: &BTreeMap<Need, Found>,
+) -> Vec<api::Listener> {
+    let unit = |it: &needs::Resource| {
+        Some((it.needs.iter().find_map(|need| results[need].context.as_ref())?.name.clone(), it.id.clone()))
+    };
+    let (units, own) =
+        (BTreeMap::from_iter(resources.iter().filter_map(unit)), host.filter.host_words.clone());
+    if units.is_empty() {
+        return Vec::new();
+    }
+    let list = agents::worker::run(move || ports::listeners(&units, &own));
+    tokio::time::timeout(PORTS_TIMEOUT, list).await.unwrap_or_default()
 }
 
 /// Also returns the subjects that did not answer in time.
@@ -156,8 +208,8 @@ async fn check_each(
     host: &Arc<Host>,
     needs: BTreeSet<Need>,
     skipped: &BTreeSet<String>,
+    deadline: tokio::time::Instant,
 ) -> (BTreeMap<Need, Found>, BTreeSet<String>) {
-    let deadline = tokio::time::Instant::now() + TIMEOUT;
     let tasks = Vec::from_iter(needs.into_iter().map(|need| {
         let (host, own) = (host.clone(), need.clone());
         let check = tokio::time::timeout_at(deadline, agents::worker::run(move || host.check(&own)));

@@ -10,6 +10,7 @@ use scheduler::state;
 use serde::{Deserialize, Serialize};
 use view::health::subjects::{self, Subjects};
 
+use crate::active::Test;
 use crate::table::{Kind, Table};
 use crate::{Input, unit_resources};
 
@@ -21,16 +22,18 @@ pub(crate) struct Need {
     /// Its absence counts only in comparison with the active node.
     pub optional: bool,
     pub ignored: Vec<String>,
+    /// Who needs access to it, if not the unit's user.
+    pub user: Option<String>,
 }
 
 impl Need {
     pub fn new(kind: Kind, subject: impl Into<String>, optional: bool) -> Need {
-        Need { kind, subject: subject.into(), optional, ignored: Vec::new() }
+        Need { kind, subject: subject.into(), optional, ignored: Vec::new(), user: None }
     }
 }
 
 /// How `systole verify` calls a resource's agent on this host.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Call {
     pub agent: String,
     pub instance: String,
@@ -40,6 +43,13 @@ pub struct Call {
     pub probe: bool,
     /// It needs storage or an interface that the cluster provides on another node, so a failure says nothing.
     pub lacks_storage: bool,
+    pub tests: Vec<Test>,
+    /// The files of its programs.
+    pub programs: BTreeSet<PathBuf>,
+    /// The `LD_LIBRARY_PATH` of its unit; `None` if the programs' environment is unknown.
+    pub library_path: Option<String>,
+    /// The cluster's addresses.
+    pub floating: BTreeSet<String>,
 }
 
 pub(crate) struct Resource {
@@ -50,6 +60,7 @@ pub(crate) struct Resource {
     /// An anonymous clone without promotion, which a start at boot cannot double.
     pub runs_everywhere: bool,
     pub call: Option<Call>,
+    pub tests: Vec<Test>,
 }
 
 #[derive(Default)]
@@ -64,6 +75,8 @@ pub(crate) struct Wanted {
     pub provided: BTreeSet<String>,
     pub floating: BTreeSet<String>,
     pub nodes: Vec<String>,
+    /// The origins of the administrator's rows that apply to a resource.
+    pub used_rows: BTreeSet<String>,
 }
 
 pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
@@ -80,10 +93,13 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
         let kind = model.resources[subject.checked]
             .agent()
             .map(|it| it.kind.trim_end_matches(".service").to_owned());
-        values.insert("@type".to_owned(), kind.unwrap_or_default());
+        values.extend(name_parts(&kind.unwrap_or_default()));
         let mut needs = vec![Need::new(Kind::Agent, &agent, false)];
+        let mut tests = Vec::new();
         for row in rows.entry(agent.clone()).or_insert_with(|| table.rows(&agent)).iter() {
             let Some((text, has_default)) = row.expand(&values) else { continue };
+            let user = row.user(&values);
+            wanted.used_rows.extend(row.origin.clone());
             if matches!(row.kind, Kind::MountPoint | Kind::Link | Kind::Provides) {
                 providers.insert(index);
             }
@@ -93,11 +109,21 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
                 }
                 Kind::Provides => _ = wanted.provided.insert(text.clone()),
                 Kind::Network => _ = wanted.floating.insert(text.clone()),
+                Kind::Test => {
+                    tests.push(Test {
+                        program: text,
+                        arguments: row.arguments(&values),
+                        user,
+                        optional: row.optional,
+                    });
+                    continue;
+                }
                 _ => {}
             }
             // defaults differ between distributions
             needs.push(Need {
                 ignored: row.ignored.clone(),
+                user,
                 ..Need::new(row.kind, text, row.optional || has_default)
             });
         }
@@ -111,6 +137,7 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
             definition: subjects::definition(&mut model, subject.checked),
             needs,
             call: None,
+            tests,
         });
     }
     if !is_remote {
@@ -131,11 +158,21 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
             wanted.resources[index].call = call.map(|it| Call {
                 probe: !active[index],
                 lacks_storage: without_storage.contains(&index),
+                tests: wanted.resources[index].tests.clone(),
+                floating: wanted.floating.clone(),
                 ..it
             });
         }
     }
     wanted
+}
+
+/// The table's parameters for a type such as `postgresql@15-main`.
+fn name_parts(kind: &str) -> [(String, String); 4] {
+    let instance = kind.split_once('@').map_or("", |it| it.1);
+    let (version, name) = instance.split_once('-').unwrap_or_default();
+    [("@type", kind), ("@instance", instance), ("@version", version), ("@name", name)]
+        .map(|(name, value)| (name.to_owned(), value.to_owned()))
 }
 
 fn parameters(model: &mut Model<'_>, id: ResourceId, node: Option<NodeId>) -> BTreeMap<String, String> {
@@ -176,7 +213,6 @@ fn call(model: &mut Model<'_>, id: ResourceId, node: NodeId) -> Option<Call> {
         instance,
         parameters: all,
         timeout_ms,
-        probe: false,
-        lacks_storage: false,
+        ..Call::default()
     })
 }

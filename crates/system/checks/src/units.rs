@@ -6,6 +6,7 @@ use api::{ComparedItem, HostIssue, Impact, shell_word};
 use platform::unit::{Unit, has_systemd};
 use platform::unit_guard::{self, Guards};
 
+use crate::access::Context;
 use crate::config::{self, MAX_BYTES};
 use crate::host::Host;
 use crate::needs::Need;
@@ -38,6 +39,7 @@ pub(crate) fn check(host: &Host, kind: &str) -> Option<Found> {
         found.issues.extend(unit.broken_requirements()?.iter().map(|it| not_loaded(it, "the required unit")));
         found.issues.extend(unit_resources::issues(host, kind, unit)?);
         found.items.push(definition(host, unit));
+        found.context = Some(Context::of(unit, |path| host.text(path)));
         // without D-Bus the unit cannot be a resource, which its probe reports
         for need in needs(unit, unit.required_paths().unwrap_or_default()) {
             found.add(host.check(&need));

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{ComparedItem, HostIssue, Impact, ResourceChecks};
+use api::{HostIssue, Impact, ResourceChecks};
 use scheduler::model::{Id, NodeId};
 use serde::Serialize;
 
+use super::differences;
 use super::service::serves_on;
 use super::subjects::{self, Subjects};
 use crate::why::run::Run;
@@ -28,6 +29,8 @@ pub struct Host {
     pub checked: Option<i64>,
     /// About the host as a whole.
     pub issues: Vec<HostIssue>,
+    /// Information that is not a problem.
+    pub notes: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -47,6 +50,10 @@ pub struct Cell {
     /// Epoch seconds.
     pub last_ran: Option<i64>,
     pub verified: Option<i64>,
+    /// The service has never run there under the cluster, so passing checks prove little. It does not affect the state.
+    pub untried: bool,
+    /// Information that is not a problem, such as another package version.
+    pub notes: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -92,6 +99,14 @@ pub fn missing(kind: &str, subject: &str, impact: Impact) -> HostIssue {
         ),
         "device" => (format!("the device or source {subject} is missing"), "attach or create it"),
         "directory" => (format!("the directory {subject} is missing"), "create or restore it"),
+        "readable" => (
+            format!("the service's user cannot read {subject}"),
+            "give it the owner and mode that it has on the active node",
+        ),
+        "writable" => (
+            format!("{subject} is missing, or the service's user cannot write to it"),
+            "restore it, with the owner and mode that it has on the active node",
+        ),
         _ => (format!("the file {subject} is missing"), "copy it from the active node"),
     };
     HostIssue::new(kind, subject, impact, text, fix)
@@ -102,32 +117,6 @@ pub fn local_data(unit: &str, directory: &str) -> HostIssue {
     let text = format!("{unit} keeps data in {directory} on a local disk, which will not move with it");
     let fix = "share or replicate it, as the guides for DRBD, PostgreSQL and Galera show (docs/guides/service.md, \"Local data\")";
     HostIssue::new("local-data", directory, Impact::Risk, text, fix)
-}
-
-/// What differs from the active node.
-fn differences(own: &[ComparedItem], active: &[ComparedItem], active_node: &str) -> Vec<HostIssue> {
-    let compare = |it: &ComparedItem| {
-        let other = active.iter().find(|other| (&other.kind, &other.subject) == (&it.kind, &it.subject))?;
-        let differs = !it.versions.is_empty()
-            && !other.versions.is_empty()
-            && it.versions.iter().zip(&other.versions).all(|(a, b)| a != b);
-        let text = match (it.missing, other.missing) {
-            (true, false) => return Some(missing(&it.kind, &it.subject, Impact::Doubt)),
-            (false, true) if !it.versions.is_empty() => {
-                format!("{} exists, but not on {active_node}", it.subject)
-            }
-            _ if differs => format!("{} is different from that on {active_node}", it.subject),
-            _ => return None,
-        };
-        Some(HostIssue::new(
-            &it.kind,
-            &it.subject,
-            Impact::Doubt,
-            text,
-            format!("compare it with {active_node}, and correct the wrong copy"),
-        ))
-    };
-    own.iter().filter_map(compare).collect()
 }
 
 fn unchecked(reason: &str) -> HostIssue {
@@ -169,10 +158,16 @@ impl Table {
             let cell = |node: NodeId| {
                 let own = report(node);
                 let mut issues = own.as_ref().map_or_else(|it| vec![it.clone()], |it| it.issues.clone());
+                let mut notes = Vec::new();
+                let accepts = |it: &HostIssue| subjects::accepts(model, subject.instances[0], &it.key());
                 if let Some((own, (name, other))) =
                     own.as_ref().ok().zip(reference).filter(|_| !serving.contains(&node))
                 {
-                    issues.extend(differences(&own.items, &other.items, name));
+                    issues.extend(differences::of_items(&own.items, &other.items, name, accepts));
+                    notes.extend(differences::of_packages(own, other, name));
+                    if let Some((own, other)) = host(node).zip(serving.first().and_then(|it| host(*it))) {
+                        differences::of_ports(&subject.id, own, other, &mut issues, &mut notes);
+                    }
                 }
                 let name = &*model.nodes[node].name;
                 issues.retain(|it| match &*it.kind {
@@ -187,9 +182,7 @@ impl Table {
                             && !(active.contains(&node) && it.impact == Impact::Elsewhere)
                     }
                 });
-                let (accepted, issues): (Vec<_>, Vec<_>) = issues
-                    .into_iter()
-                    .partition(|it| subjects::accepts(model, subject.instances[0], &it.key()));
+                let (accepted, issues): (Vec<_>, Vec<_>) = issues.into_iter().partition(accepts);
                 let state = match issues.iter().map(|it| it.impact).max() {
                     _ if !model.nodes[node].online => CellState::Offline,
                     None if active.contains(&node) => CellState::Active,
@@ -198,8 +191,12 @@ impl Table {
                     Some(Impact::Risk | Impact::Doubt) => CellState::Warning,
                     Some(Impact::Failed | Impact::Outage) => CellState::Failed,
                 };
+                let untried = own.as_ref().is_ok_and(|it| it.last_ran.is_none())
+                    && !active.contains(&node)
+                    && !model.resources[subject.checked].is_fence_device
+                    && !model.resources[subject.checked].internal;
                 let (last_ran, verified) = own.map(|it| (it.last_ran, it.verified)).unwrap_or_default();
-                (name.to_owned(), Cell { state, issues, accepted, last_ran, verified })
+                (name.to_owned(), Cell { state, issues, accepted, last_ran, verified, untried, notes })
             };
             // a resource that is banned from a node may still start there at boot, or have failed there
             let is_notable = |node: &NodeId| {
@@ -231,7 +228,8 @@ impl Table {
         let nodes = shown.map(|node| {
             let report = host(*node).filter(|_| model.nodes[*node].online);
             let issues = report.map(|it| it.issues.clone()).unwrap_or_default();
-            Host { name: model.nodes[*node].name.to_string(), checked: report.map(|it| it.at), issues }
+            let notes = report.map(|it| it.notes.clone()).unwrap_or_default();
+            Host { name: model.nodes[*node].name.to_string(), checked: report.map(|it| it.at), issues, notes }
         });
         Table { nodes: nodes.collect(), services }
     }

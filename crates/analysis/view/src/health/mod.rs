@@ -4,6 +4,7 @@
 //! scheduler, the second one more for each host that runs a service.
 
 pub mod copies;
+mod differences;
 mod evidence;
 mod failover;
 mod findings;
@@ -49,7 +50,7 @@ pub struct Health {
     pub failover_blocked: Vec<Finding>,
     /// Why it is unknown whether they could.
     pub failover_unknown: Vec<Finding>,
-    /// What the hosts have found that interrupts nothing yet, a silent host, and a pending fencing.
+    /// What the hosts have found that interrupts nothing yet, a silent host, a pending fencing, and a stopped roll.
     pub risks: Vec<Finding>,
     /// `None` for a saved CIB.
     pub hosts: Option<hosts::Table>,
@@ -172,7 +173,8 @@ fn of_run(mut run: Run<'_>) -> Health {
     let mut services = service::all(&run);
     let evidence = Evidence::of(&mut run);
     failover::assess(&run, &evidence, &mut services, failover::WORK_LIMIT);
-    let (outages, risks) = findings::of_hosts(evidence.findings(&run, &services));
+    let (outages, mut risks) = findings::of_hosts(evidence.findings(&run, &services));
+    risks.extend(run.facts.stopped_roll.clone().map(|cause| Finding { cause, resources: Vec::new() }));
     let found = findings::present(&run, &shortcomings, &services);
     let (wished, mut problems) = found.into_iter().partition(|it| it.cause.is_requested());
     let pending = pending::take(&mut run.model, &mut problems);

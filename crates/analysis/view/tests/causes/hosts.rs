@@ -150,3 +150,64 @@ fn a_ticket_that_another_site_holds_is_no_problem() {
         .map(|it| (passive(it).health().services[0].state, passive(it).health().problem_count()));
     assert_eq!(states, [(State::Disabled, 0), (State::Down, 1)]);
 }
+
+/// The cell of `A` on node2, after a change of the reports of node1 and node2.
+fn standby(mut case: Case, change: impl Fn(usize, &mut HostChecks)) -> view::health::hosts::Cell {
+    case.facts.hosts.as_mut().unwrap().hosts.iter_mut().enumerate().for_each(|(index, it)| change(index, it));
+    case.health().hosts.unwrap().services[0].nodes["node2"].clone()
+}
+
+#[test]
+fn the_files_of_a_pattern_are_named() {
+    // each word is a name in /etc, and the version of its content
+    let found = |accepted: &str, files: [&str; 2]| {
+        let case =
+            Case { resources: dummy("A", &meta("m", &[("accepted-findings", accepted)])), ..checked(&[], 1) };
+        let item = |word: &str| ComparedItem {
+            kind: "config".into(),
+            subject: format!("/etc/{}", &word[..1]),
+            missing: false,
+            versions: vec![word[1..].parse().unwrap()],
+        };
+        let cell =
+            standby(case, |index, it| it.resources[0].items = files[index].split(' ').map(item).collect());
+        Vec::from_iter(cell.issues.into_iter().map(|it| it.subject)).join(" ")
+    };
+    let files = ["*1 a1 b1 c1", "*2 a1 b2 d1"];
+    assert_eq!(found("x", files), "/etc/b /etc/c /etc/d");
+    assert_eq!(found("config:/etc/b", files), "/etc/c /etc/d");
+    assert_eq!(found("config:/etc/_", files), "");
+    assert_eq!(found("x", ["*1 a1", "*1 b1"]), "", "only the name differs");
+    assert_eq!(found("x", ["*1 a1", "*2"]), "/etc/*", "a host of 0.4.0");
+}
+
+#[test]
+fn a_port_is_taken_if_the_addresses_overlap() {
+    for (addresses, owner, counts) in [
+        (["0.0.0.0", "127.0.0.1"], None, (1, 0)),
+        (["10.0.0.9", "::"], None, (1, 0)),
+        (["10.0.0.9", "host"], None, (0, 0)),
+        (["::", "::"], Some("A"), (0, 0)),
+        (["::", "::"], Some("B"), (0, 1)),
+    ] {
+        let cell = standby(checked(&[], 1), |index, it| {
+            let (address, resource) = (addresses[index].into(), [Some("A"), owner][index].map(Into::into));
+            it.listeners.push(api::Listener {
+                port: "80/tcp".into(),
+                address,
+                program: "x".into(),
+                resource,
+            });
+        });
+        assert_eq!((cell.issues.len(), cell.notes.len()), counts, "{addresses:?} {owner:?}");
+    }
+}
+
+#[test]
+fn an_untried_node_with_another_package_version_is_still_ready() {
+    let cell =
+        standby(checked(&[], 1), |index, it| it.resources[0].packages.push(("a".into(), index.to_string())));
+    assert_eq!((cell.state.name(), cell.untried), ("ready", true));
+    assert_eq!(cell.notes, ["the package a has version 1, and 0 on node1"]);
+    assert!(!standby(checked(&[], 1), |_, it| it.resources[0].last_ran = Some(1)).untried);
+}

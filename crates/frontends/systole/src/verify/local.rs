@@ -39,7 +39,7 @@ pub(super) fn verify(arguments: &Arguments) -> Result<bool, Problem> {
         node: node.clone(),
         at: now.timestamp(),
         done: Vec::new(),
-        notes: Vec::new(),
+        notes: output.notes,
         listeners: Vec::new(),
         issues: output.issues,
         resources,
@@ -52,6 +52,8 @@ pub(super) fn verify(arguments: &Arguments) -> Result<bool, Problem> {
     table.nodes.retain(|it| it.name == node);
     table.services.retain(|row| subjects.is_empty() || subjects.contains(&row.id));
     table.services.iter_mut().for_each(|row| row.nodes.retain(|name, _| *name == node));
+    // Pacemaker keeps no record of earlier starts
+    table.services.iter_mut().flat_map(|row| row.nodes.values_mut()).for_each(|it| it.untried = false);
     eprintln!(
         "Pacemaker runs here, so only this host is checked, no agent is called, and no files are compared. Run this on each node."
     );

@@ -31,7 +31,24 @@ pub fn table(table: &Table) -> String {
         text += String::from_iter(padded).trim_end();
         text.push('\n');
     }
-    text + &details(table)
+    text + &details(table) + &drill(table).unwrap_or_default()
+}
+
+/// How to try a running service on a node where it has never run.
+fn drill(table: &Table) -> Option<String> {
+    let running = table
+        .services
+        .iter()
+        .rev()
+        .filter(|row| row.nodes.values().any(|it| !it.untried && it.last_ran.is_some()));
+    let mut cells = running.flat_map(|row| row.nodes.iter().map(move |(node, cell)| (&row.id, node, cell)));
+    let (id, node, _) =
+        cells.find(|(.., it)| it.untried && it.issues.iter().all(|it| it.impact <= Impact::Risk))?;
+    Some(format!(
+        "\nUntried: the service has never run on that node, and only a start proves that it can. Both of these interrupt it briefly:\n  \
+         systole roll    # a failover drill\n  systole service move {id} {}    # try one node\n",
+        api::shell_word(&plain(node))
+    ))
 }
 
 fn cell(cell: &Cell, now: i64) -> (String, Option<Colour>) {
@@ -42,6 +59,10 @@ fn cell(cell: &Cell, now: i64) -> (String, Option<Colour>) {
         Some(age) => format!("ran {} days ago", age / 86_400),
     };
     match cell.state {
+        CellState::Ready if cell.untried => ("untried".to_owned(), None),
+        CellState::Unknown | CellState::Warning if cell.untried => {
+            (format!("{} (untried)", cell.state.name()), Some(Colour::Yellow))
+        }
         CellState::Ready => (format!("ready ({past})"), Some(Colour::Green)),
         CellState::Active => ("active".to_owned(), Some(Colour::Green)),
         CellState::Failed => ("FAILED".to_owned(), Some(Colour::Red)),
@@ -58,6 +79,7 @@ fn details(table: &Table) -> String {
     let mut all = Vec::new();
     for host in &table.nodes {
         all.extend(host.issues.iter().map(|it| lines(&host.name, &host.name, it)));
+        all.extend(host.notes.iter().map(|it| format!("Note: {}: {}\n", host.name, plain(it))));
         let mut issues =
             table.services.iter().filter_map(|row| row.nodes.get(&host.name)).flat_map(|it| &it.issues);
         all.extend(
@@ -75,6 +97,7 @@ fn details(table: &Table) -> String {
                 .then(|| format!("     if it is intended: systole verify {id} --accept {}\n", issue.key()));
             all.push(lines(&title, node, issue) + &accept.unwrap_or_default());
         }
+        all.extend(cell.notes.iter().map(|it| format!("Note: {title}: {}\n", plain(it))));
         all.extend(cell.accepted.iter().map(|it| format!("{title}: {} (accepted)\n", plain(&it.text))));
     }
     if all.is_empty() { String::new() } else { format!("\n{}", all.concat()) }

@@ -8,7 +8,9 @@ use api::{HostIssue, Impact};
 use checks::Call;
 
 use super::record::{is_running, now, reason};
+use crate::agent_runs::evidence;
 use crate::agent_runs::metadata::mask_private;
+use crate::api::Context;
 
 /// `validate-all`, and a probe.
 pub(super) async fn verify(agents: &Arc<Agents>, id: &str, call: &Call) -> Vec<HostIssue> {
@@ -37,6 +39,16 @@ pub(super) async fn verify(agents: &Arc<Agents>, id: &str, call: &Call) -> Vec<H
         {
             found.push(issue("probe", &probe));
         }
+    }
+    found
+}
+
+/// The service's libraries and configuration tests. A test's output is masked and cut like a line of a log.
+pub(super) async fn ask_service(context: &Context, id: &str, call: &Call) -> Vec<HostIssue> {
+    let mut found = checks::active::issues(id, call).await;
+    for it in &mut found {
+        let text = it.text.replacen(" fails: ", " fails:\n", 1);
+        it.text = evidence::masked(context, vec![text]).await.concat().replace('\n', " ");
     }
     found
 }

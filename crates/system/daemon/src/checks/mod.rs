@@ -237,17 +237,24 @@ impl Checker {
             Action::Clear => self.record.with(|past| past.clear(is_meant)),
             Action::Agents => {
                 self.round(due, true).await;
+                let calls =
+                    self.output.resources.iter().filter(|it| is_meant(&it.id)).flat_map(|it| &it.call);
+                let programs = calls.flat_map(|it| it.programs.clone()).collect();
+                let packages = checks::active::packages(programs).await;
                 let mut running = tokio::task::JoinSet::new();
                 for checked in self.output.resources.iter_mut() {
                     let Some(call) = checked.call.take().filter(|_| is_meant(&checked.id)) else { continue };
                     if running.len() >= CALLS {
                         running.join_next().await;
                     }
-                    let (agents, record, checked) =
-                        (self.context.agents.clone(), self.record.clone(), checked.clone());
+                    let own =
+                        BTreeSet::from_iter(call.programs.iter().filter_map(|it| packages.get(it).cloned()));
+                    let (context, record, checked) =
+                        (self.context.clone(), self.record.clone(), checked.clone());
                     running.spawn(async move {
-                        let issues = calls::verify(&agents, &checked.id, &call).await;
-                        record.with(|past| past.note_verified(&checked, issues));
+                        let mut issues = calls::verify(&context.agents, &checked.id, &call).await;
+                        issues.extend(calls::ask_service(&context, &checked.id, &call).await);
+                        record.with(|past| past.note_verified(&checked, issues, Vec::from_iter(own)));
                     });
                 }
                 while running.join_next().await.is_some() {}
@@ -314,8 +321,8 @@ impl Checker {
             node: due.node.to_string(),
             at: self.checked_at,
             done: self.done.clone(),
-            notes: Vec::new(),
-            listeners: Vec::new(),
+            notes: self.output.notes.clone(),
+            listeners: self.output.listeners.clone(),
             issues,
             resources,
             ..HostChecks::default()

@@ -63,6 +63,9 @@ struct Resource {
     /// When `systole verify` has called the agent, the fingerprint of the checks then, and what it found.
     #[serde(skip)]
     verified: Option<(i64, String, Vec<HostIssue>)>,
+    /// The names and versions that it has found.
+    #[serde(skip)]
+    packages: Vec<(String, String)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -117,6 +120,8 @@ impl Resource {
                 if run.interval.is_zero() {
                     return self.is_up && !was_up;
                 }
+                // a copy that was adopted has had no start
+                self.last_ran = self.last_ran.or(self.is_up.then_some(now));
                 let (timeout, runs) = self.monitors.entry(milliseconds(run.interval)).or_default();
                 *timeout = milliseconds(run.timeout);
                 runs.push_front(milliseconds(outcome.executed));
@@ -293,9 +298,14 @@ impl Past {
         }
     }
 
-    pub fn note_verified(&mut self, checked: &checks::Checked, issues: Vec<HostIssue>) {
-        self.resources.entry(checked.id.clone()).or_default().verified =
-            Some((now(), checked.fingerprint.clone(), issues));
+    pub fn note_verified(
+        &mut self,
+        checked: &checks::Checked,
+        issues: Vec<HostIssue>,
+        packages: Vec<(String, String)>,
+    ) {
+        let it = self.resources.entry(checked.id.clone()).or_default();
+        (it.verified, it.packages) = (Some((now(), checked.fingerprint.clone(), issues)), packages);
     }
 
     pub fn clear(&mut self, is_meant: impl Fn(&str) -> bool) {
@@ -329,6 +339,7 @@ impl Past {
         let Some(it) = self.resources.get(&report.id) else { return };
         report.issues.extend(it.issues(&report.id, now()));
         (report.last_ran, report.verified) = (it.last_ran, it.verified.as_ref().map(|it| it.0));
+        report.packages.clone_from(&it.packages);
         report.monitors = it
             .monitors
             .iter()

@@ -341,6 +341,8 @@ export interface HostCell {
   issues: HostIssue[];
   accepted: HostIssue[];
   last_ran: number | null;
+  untried: boolean;
+  notes: string[];
 }
 
 export interface HostChecks {

@@ -7,7 +7,7 @@
   import Scroll from './Scroll.svelte';
 
   const { table }: { table: HostChecks } = $props();
-  const TONES = { active: 'good', ready: 'good', unknown: 'plain', offline: 'plain', warning: 'notable', failed: 'bad' };
+  const TONES = { active: 'good', ready: 'good', untried: 'plain', unknown: 'plain', offline: 'plain', warning: 'notable', failed: 'bad' };
   /** With more services, those that pass everywhere are left out at first. */
   const FEW = 30;
   let showsAll = $state(false);
@@ -32,9 +32,11 @@
               {const cell = $derived(row.nodes[node.name])}
               <td>
                 {#if cell}
-                  <span class="pill {TONES[cell.state]}">{cell.state}</span>
+                  {const state = $derived(cell.untried && cell.state === 'ready' ? 'untried' : cell.state)}
+                  <span class="pill {TONES[state]}">{state}</span>
                   {#each cell.issues as issue, index (index)}<small class="block">{issue.text}{issue.impact === 'elsewhere' ? '' : `: ${issue.fix}`}</small>{/each}
                   {#each cell.accepted as issue, index (index)}<small class="block">{issue.text} (accepted)</small>{/each}
+                  {#each cell.notes as note, index (index)}<small class="block">{note}</small>{/each}
                   {#if cell.state === 'ready'}<small class="block">{cell.last_ran ? `last ran ${when(cell.last_ran * 1000)}` : 'no start on record'}</small>{/if}
                 {:else}<small>not allowed</small>{/if}
               </td>
@@ -45,7 +47,7 @@
     </table>
   </Scroll>
   <p class="bar">
-    <small class="grow">Each host repeats these checks every five minutes. <code>systole verify</code> repeats them now, and also calls the agents.</small>
+    <small class="grow">Each host repeats these checks every five minutes. <code>systole verify</code> repeats them now, with the services' own tests. Only a start proves an untried node: <code>systole roll</code> is a failover drill.</small>
     {#if rows.length < table.services.length}<button onclick={() => (showsAll = true)}>Show {table.services.length - rows.length} that pass</button>{/if}
   </p>
 </Card>

@@ -29,7 +29,7 @@ journey('a service fails three times: budget, failover, forget failures', async 
 quickJourney('the host checks name a node that lacks an agent', async () => {
   const { screen } = await signedIn([...WEB, 'primitive fence2 stonith:fence_absent meta target-role=Stopped']);
   await screen.go('nodes');
-  await screen.sees(/web\s*ready[^]*active/, screen.card('Host checks'));
+  await screen.sees(/web\s*untried[^]*active/, screen.card('Host checks'));
   await screen.sees('the agent stonith:fence_absent is not installed: install it', screen.card('Host checks'));
   await screen.check();
 });

@@ -1,0 +1,113 @@
+//! Compares the report of a standby with that of the active node.
+
+use std::collections::BTreeSet;
+
+use api::{ComparedItem, HostChecks, HostIssue, Impact, Listener, ResourceChecks};
+
+use super::hosts::missing;
+
+/// A pattern that differs is replaced by its files that do, unless it is accepted as a whole.
+pub(super) fn of_items(
+    own: &[ComparedItem],
+    active: &[ComparedItem],
+    active_node: &str,
+    accepts: impl Fn(&HostIssue) -> bool,
+) -> Vec<HostIssue> {
+    let patterns = Vec::from_iter(own.iter().filter(|it| it.subject.contains('*')));
+    let mut found = Vec::new();
+    for it in own.iter().filter(|it| !patterns.iter().any(|pattern| covers(pattern, it))) {
+        let Some(other) = counterpart(active, it) else { continue };
+        let Some(issue) = compare(it, other, active_node) else { continue };
+        // release 0.4.0 lists no files
+        let lists = |pattern: &ComparedItem, all: &[ComparedItem]| {
+            pattern.missing || all.iter().any(|it| covers(pattern, it))
+        };
+        let of_file = |file: &ComparedItem| {
+            let absent = ComparedItem { missing: true, versions: Vec::new(), ..file.clone() };
+            let [own, other] = [own, active].map(|all| counterpart(all, file).unwrap_or(&absent));
+            compare(own, other, active_node)
+        };
+        let files =
+            BTreeSet::from_iter(own.iter().chain(active).filter(|file| covers(it, file)).filter_map(of_file));
+        match !files.is_empty() && lists(it, own) && lists(other, active) && !accepts(&issue) {
+            true => found.extend(files),
+            false => found.push(issue),
+        }
+    }
+    found.sort();
+    found.dedup();
+    found
+}
+
+fn counterpart<'a>(all: &'a [ComparedItem], it: &ComparedItem) -> Option<&'a ComparedItem> {
+    all.iter().find(|other| (&other.kind, &other.subject) == (&it.kind, &it.subject))
+}
+
+fn covers(pattern: &ComparedItem, file: &ComparedItem) -> bool {
+    let middle = pattern
+        .subject
+        .split_once('*')
+        .and_then(|(head, tail)| file.subject.strip_prefix(head)?.strip_suffix(tail));
+    pattern.kind == file.kind && middle.is_some_and(|it| !it.contains(['/', '*']))
+}
+
+fn compare(it: &ComparedItem, other: &ComparedItem, active_node: &str) -> Option<HostIssue> {
+    let text = match (it.missing, other.missing) {
+        _ if it.versions.iter().zip(&other.versions).any(|(a, b)| a == b) => return None,
+        (true, false) => return Some(missing(&it.kind, &it.subject, Impact::Doubt)),
+        _ if it.versions.is_empty() => return None,
+        (false, true) => format!("{} exists, but not on {active_node}", it.subject),
+        _ if other.versions.is_empty() => return None,
+        _ => format!("{} is different from that on {active_node}", it.subject),
+    };
+    let fix = format!("compare it with {active_node}, and correct the wrong copy");
+    Some(HostIssue::new(&it.kind, &it.subject, Impact::Doubt, text, fix))
+}
+
+/// A note for each package of another version.
+pub(super) fn of_packages(own: &ResourceChecks, active: &ResourceChecks, active_node: &str) -> Vec<String> {
+    let note = |(name, version): &(String, String)| {
+        let (_, other) = active.packages.iter().find(|it| it.0 == *name && it.1 != *version)?;
+        Some(format!("the package {name} has version {version}, and {other} on {active_node}"))
+    };
+    own.packages.iter().filter_map(note).collect()
+}
+
+/// The ports of the resource that something else has on this host. Another resource gets only a note: constraints may keep the
+/// two apart.
+pub(super) fn of_ports(
+    id: &str,
+    own: &HostChecks,
+    active: &HostChecks,
+    issues: &mut Vec<HostIssue>,
+    notes: &mut Vec<String>,
+) {
+    let is_ours = |it: &&Listener| it.resource.as_deref() == Some(id);
+    let wanted = Vec::from_iter(active.listeners.iter().filter(is_ours));
+    let overlaps = |it: &&Listener| {
+        wanted.iter().any(|other| it.port == other.port && (includes(it, other) || includes(other, it)))
+    };
+    // one that is on the active node too can share the port
+    let mut taken = Vec::from_iter(
+        own.listeners.iter().filter(overlaps).filter(|it| !is_ours(it) && !active.listeners.contains(it)),
+    );
+    taken.dedup_by_key(|it| it.port.clone());
+    for Listener { port, program, resource, .. } in taken {
+        if let Some(other) = resource {
+            notes.push(format!(
+                "the resource {other} also uses port {port}, so the two cannot run on one node"
+            ));
+            continue;
+        }
+        let program = if program.is_empty() { "another program" } else { program };
+        let text = format!("port {port} is taken by {program}");
+        let fix = "stop and disable that program, or give it another port; 'ss -tulpn' shows it";
+        issues.push(HostIssue::new("port", port, Impact::Doubt, text, fix));
+    }
+}
+
+fn includes(one: &Listener, other: &Listener) -> bool {
+    one.address == other.address
+        || one.address == "::"
+        || one.address == "0.0.0.0" && !other.address.contains(':')
+}
