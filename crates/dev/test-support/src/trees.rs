@@ -41,6 +41,10 @@ fence-agents
 ansible-core python3-apt
 ";
 
+/// For the tests of Debian's services.
+const SERVICES: &str = "--reinstall apache2 nginx haproxy postgresql mariadb-server redis-server postfix bind9 bind9-host samba \
+    memcached rpcbind webfs ssl-cert\n";
+
 /// Packages that cluster hosts have beside the manager. Scripts find the list in `/shared/neighbours`.
 pub const NEIGHBOURS: &str = "dlm-controld drbd-utils gfs2-utils lvm2-lockd ocfs2-tools sbd booth booth-pacemaker \
     fence-agents resource-agents cluster-glue crmsh pacemaker-common pacemaker-resource-agents";
@@ -71,6 +75,8 @@ pub enum Kind {
     Debian13,
     /// Fresh, with the package of this database server.
     Database(&'static str),
+    /// Fresh, with the packages of many services ready to install.
+    Services,
 }
 
 /// Machines that boot at once make it once.
@@ -90,6 +96,7 @@ fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
         // the rest was copied with the fresh tree
         Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\n".to_owned(),
         Kind::Database(_) => "resource-agents-paf iptables\n".to_owned(),
+        Kind::Services => SERVICES.to_owned(),
     };
     let list = tree.join("var/cache/apt/store");
     if fs::read_to_string(&list).is_ok_and(|there| there == wanted) {
@@ -115,6 +122,7 @@ fn found_or_made(kind: Kind) -> io::Result<PathBuf> {
         Kind::Fresh | Kind::Debian13 => "fresh",
         Kind::Pacemaker => "pacemaker",
         Kind::Database(package) => package,
+        Kind::Services => "services",
     };
     let tree = Path::new(CACHE).join(format!("{suite}-{name}-{EDITION}"));
     if tree.is_dir() {
@@ -141,6 +149,7 @@ fn make(kind: Kind, suite: &str, folder: &str) -> io::Result<()> {
             run("cp", &["-a", &found_or_made(Kind::Fresh)?.to_string_lossy(), folder])?;
             run("chroot", &[folder, "sh", "-c", PACEMAKER])
         }
+        Kind::Services => run("cp", &["-a", &found_or_made(Kind::Fresh)?.to_string_lossy(), folder]),
         Kind::Database(package) => {
             run("cp", &["-a", &found_or_made(Kind::Fresh)?.to_string_lossy(), folder])?;
             let proc = format!("--mount-proc={folder}/proc");

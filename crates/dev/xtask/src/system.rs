@@ -101,7 +101,7 @@ pub fn depends_on(root: &Path, test: &str, file: &str) -> bool {
     if let Some(script) = script.filter(|script| script.matches('/').count() == 1) {
         return is_own(script) || test == TWIN && script.starts_with("twin/");
     }
-    let is_on_packages = ["machines::", "vms::"].iter().any(|group| test.starts_with(group));
+    let is_on_packages = ["machines::", "services::", "vms::"].iter().any(|group| test.starts_with(group));
     let types_pages = || {
         let script = root.join(format!("crates/dev/system-tests/{}.txt", test.replace("::", "/")));
         std::fs::read_to_string(script).is_ok_and(|text| text.contains("\npage "))

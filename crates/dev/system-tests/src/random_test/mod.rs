@@ -2,6 +2,7 @@
 //! `docs/internals/random-test.md` describes it.
 
 mod deck;
+pub mod directives;
 mod driver;
 mod look;
 mod observer;

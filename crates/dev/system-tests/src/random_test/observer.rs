@@ -25,7 +25,7 @@ const SERVICES: [(&str, &str, u64); 4] =
     [("web", "web", 10), ("web-address", "web", 10), ("db", "db", 16), ("db-address", "db", 10)];
 
 /// A service, whether the copy is a replica, and what differs after its restart.
-type Sighting = (&'static str, bool, String);
+pub type Sighting<'s> = (&'s str, bool, String);
 
 pub struct Observer {
     truth: Mutex<Truth>,
@@ -43,7 +43,11 @@ impl Observer {
             sees_hangs: id == "db",
             ..Service::default()
         };
-        let truth = Truth { nodes, services: SERVICES.map(service).into(), faults: Vec::new() };
+        Observer::of(nodes, SERVICES.map(service).into())
+    }
+
+    pub fn of(nodes: Vec<String>, services: Vec<Service>) -> Observer {
+        let truth = Truth { nodes, services, faults: Vec::new() };
         Observer { truth: Mutex::new(truth), is_closed: AtomicBool::new(false) }
     }
 
@@ -56,7 +60,7 @@ impl Observer {
     }
 
     /// Counts copies until it is closed. A copy's span ends at its last sighting, so two that overlap have both run at one moment.
-    pub fn watch(&self, hosts: &Containers) {
+    pub fn watch<'s>(&self, hosts: &Containers, census: impl Fn(&Path) -> Vec<Sighting<'s>>) {
         let nodes = self.truth().nodes.clone();
         // by host and sighting: the copy's position, and when it was seen last
         let mut open: BTreeMap<(&str, Sighting), (usize, u64)> = BTreeMap::new();
@@ -106,7 +110,7 @@ impl Observer {
 }
 
 /// `first`: the folder in `/proc` of a host's first process.
-fn census(first: &Path) -> Vec<Sighting> {
+pub fn census(first: &Path) -> Vec<Sighting<'static>> {
     let root = first.join("root");
     let process = |pid_file: &str, name: &str| {
         let pid = fs::read_to_string(root.join(pid_file)).ok()?.lines().next()?.to_owned();

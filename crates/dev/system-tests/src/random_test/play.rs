@@ -12,7 +12,7 @@ use test_support::hosts::Containers;
 
 use super::driver::Driver;
 use super::look::json;
-use super::observer::{Browser, Observer};
+use super::observer::{Browser, Observer, census};
 use super::record::{Played, Record};
 use super::script::{Deed, Event, Script, Step};
 use super::{epoch, now, setup};
@@ -57,7 +57,7 @@ pub fn play(
         since_look: Vec::new(),
     };
     let outcome = thread::scope(|scope| {
-        scope.spawn(|| observer.watch(hosts));
+        scope.spawn(|| observer.watch(hosts, census));
         let outcome = player.begin().and_then(|()| {
             script.steps.iter().enumerate().try_for_each(|(index, step)| {
                 let so_far = Script { steps: script.steps[..=index].to_vec(), ..script.clone() };

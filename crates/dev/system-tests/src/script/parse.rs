@@ -80,6 +80,7 @@ fn backend(kind: &str, image: &[&str]) -> Option<Backend> {
         ("containers", ["pacemaker"]) => Backend::Containers(Kind::Pacemaker),
         ("containers", ["debian13"]) => Backend::Containers(Kind::Debian13),
         ("containers", ["postgresql"]) => Backend::Containers(Kind::Database("postgresql")),
+        ("containers", ["services"]) => Backend::Containers(Kind::Services),
         ("containers", ["mariadb"]) => Backend::Containers(Kind::Database("mariadb-server")),
         _ => return None,
     })

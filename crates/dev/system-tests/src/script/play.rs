@@ -10,6 +10,7 @@
 //! | `fenced HOST`, `fenced none` | checks that the power switch has fenced only this host, once, since the last check |
 //! | `writes ...` | see [`crate::reference`] |
 //! | `lab ...` | see [`crate::lab::directives`] |
+//! | `observer ...` | see [`crate::random_test::directives`] |
 //! | `page FILE`, `other pages` | types the code blocks of a page of the manual, or of all that no script names |
 //! | `release COMMIT` | puts the packages of that release into `$SHARED/COMMIT` |
 
@@ -28,12 +29,13 @@ use super::{Line, Script, Step, Test, Typed, unknown};
 use crate::cluster::{self, Cluster};
 use crate::lab::directives::Directives;
 use crate::live::{adopt, documents};
+use crate::random_test::directives::Observation;
 use crate::reference::Writes;
 
 /// The first word of each directive.
-pub const DIRECTIVES: [&str; 17] = [
+pub const DIRECTIVES: [&str; 18] = [
     "off", "on", "reboot", "freeze", "thaw", "cut", "heal", "boot", "wait", "is-off", "fenced", "writes",
-    "page", "other", "release", "goes-off", "lab",
+    "page", "other", "release", "goes-off", "lab", "observer",
 ];
 
 /// Boots the hosts of a test and runs its steps, up to the first that fails.
@@ -63,11 +65,17 @@ pub struct Player<'a> {
     cluster: &'a Cluster,
     writes: Writes,
     lab: Directives,
+    observation: Observation,
 }
 
 impl<'a> Player<'a> {
     pub fn new(cluster: &'a Cluster) -> Player<'a> {
-        Player { cluster, writes: Writes::default(), lab: Directives::default() }
+        Player {
+            cluster,
+            writes: Writes::default(),
+            lab: Directives::default(),
+            observation: Observation::default(),
+        }
     }
 
     /// Runs the lines of a step, and prints its title.
@@ -131,6 +139,7 @@ impl<'a> Player<'a> {
             },
             ["writes", ref rest @ ..] => self.writes.run(rest, |host, line| cluster.shell(host, line)),
             ["lab", ref rest @ ..] => self.lab.run(rest, cluster),
+            ["observer", ref rest @ ..] => self.observation.run(rest, cluster),
             ["page", adopt::PAGE] => adopt::change_over(cluster),
             ["page", page] => documents::read(cluster, page),
             ["other", "pages"] => documents::read_others(cluster),
