@@ -109,7 +109,7 @@ impl Watch<'_> {
                 (self.say)(&format!("Waiting for {awaited}..."));
                 said = awaited;
             }
-            std::thread::sleep((began.elapsed() / 20).clamp(POLL, SLOWEST_POLL).max(asked.elapsed()));
+            clock::pause((began.elapsed() / 20).clamp(POLL, SLOWEST_POLL).max(asked.elapsed()));
         }
     }
 

@@ -303,7 +303,7 @@ impl Plan {
             }
             perform(watch.session.client()?, UnitAction::Disable, &self.disable)?;
             if self.interrupts() {
-                (watch.say)("Stopping the other copies...");
+                (watch.say)("Stopping the copies that are not kept...");
             }
             perform(watch.session.client()?, UnitAction::Stop, &self.stop)?;
             watch.session.edit(client_name, |it| self.apply(it, second.iter().chain(&self.service)))
