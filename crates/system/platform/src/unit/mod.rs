@@ -12,6 +12,8 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 pub use control::{Fault, MAX_TIMEOUT};
@@ -27,6 +29,10 @@ pub fn has_systemd() -> bool {
 }
 
 fn output(program: &str, arguments: &[&str]) -> io::Result<String> {
+    // the host checks ask about all units at once, but systemd and D-Bus limit their connections
+    static SLOTS: [Mutex<()>; 8] = [const { Mutex::new(()) }; 8];
+    static CALLS: AtomicUsize = AtomicUsize::new(0);
+    let _slot = SLOTS[CALLS.fetch_add(1, Ordering::Relaxed) % SLOTS.len()].lock();
     let failed = |reason: &str| io::Error::other(format!("{program}: {reason}"));
     let output = std::process::Command::new(program).args(arguments).stdin(Stdio::null()).output();
     let output = output.map_err(|error| failed(&error.to_string()))?;
@@ -182,7 +188,8 @@ impl Unit {
     /// The units that it cannot start without, and that cannot be loaded.
     pub fn broken_requirements(&self) -> io::Result<Vec<Unit>> {
         let mut names = self.lists(&["Requires", "Requisite", "BindsTo"]);
-        names.retain(|it| !it.ends_with(".slice") && it != "sysinit.target" && it != "-.mount");
+        // a mount's unit may exist only where the cluster has mounted it
+        names.retain(|it| !it.ends_with(".slice") && !it.ends_with(".mount") && it != "sysinit.target");
         let all = ask(&["--property=Id,LoadState"], &names)?;
         Ok(all.into_iter().filter(|it| it.load() != "loaded").collect())
     }
