@@ -178,6 +178,7 @@ fn of_run(mut run: Run<'_>) -> Health {
     let found = findings::present(&run, &shortcomings, &services);
     let (wished, mut problems) = found.into_iter().partition(|it| it.cause.is_requested());
     let pending = pending::take(&mut run.model, &mut problems);
+    services.iter_mut().for_each(|it| it.note_failed_checks(&outages));
     problems.extend(outages);
     let hosts = || run.model.nodes.values().filter(|node| !node.is_guest());
     // a refusal that a problem explains is not a second problem

@@ -155,9 +155,11 @@ fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
         let reasons = String::from_iter(reasons.map(|it| format!("\n  {}", commands::plain(&it.sentence()))));
         let next =
             format!("'systole why {id}' says what to do, and 'systole service remove {id}' removes it.");
+        let is_running = health.services.iter().any(|it| it.id == id && !it.hosts.is_empty());
+        let state = if is_running { "serving" } else { "running" };
         return Err(Problem::new(
             exit::ERROR,
-            format!("{id} is configured, but not running:{reasons}\n{next}"),
+            format!("{id} is configured, but not {state}:{reasons}\n{next}"),
         ));
     };
     let is_ready = |node: &&String| {

@@ -140,7 +140,10 @@ impl Units {
 
     /// A check counts once it has passed, so that is not left to the next monitor.
     async fn run_new_check(&self, settings: &UnitSettings) {
-        let (state, Some(check)) = (self.states.get(&settings.resource), &settings.check) else { return };
+        let Some(check) = &settings.check else {
+            return self.states.change(&settings.resource, |it| it.reset(""));
+        };
+        let state = self.states.get(&settings.resource);
         if state.is_monitored && state.check != *check && self.is_active(&settings.unit).await {
             let result = client::ask(check, &settings.unit, settings.times.timeout).await;
             // a stop or a monitor may have come meanwhile

@@ -33,9 +33,14 @@ pub(super) struct State {
 }
 
 impl State {
+    /// Forgets the results, which say nothing about another check.
+    pub fn reset(&mut self, check: &str) {
+        *self = State { is_monitored: self.is_monitored, check: check.to_owned(), ..State::default() };
+    }
+
     pub fn note(&mut self, check: &str, result: &Result<(), Failure>, grace: Duration) {
         if self.check != check {
-            *self = State { is_monitored: self.is_monitored, check: check.to_owned(), ..State::default() };
+            self.reset(check);
         }
         self.has_passed |= result.is_ok();
         self.failures = match result {
