@@ -14,14 +14,15 @@ install_client() {
     printf '#!/bin/bash\n%s\n' "$command" | install -D /dev/stdin "/etc/systole/service-checks.d/$unit"
 }
 
-# The copy on this host is adopted without a restart.
+# The copy on this host is adopted without a restart, unless its socket has yet to start. That is so for MariaDB until the first boot.
 add() {
     local options=(--node "$HOSTNAME") before
     [ "$address" = - ] || options+=(--ip "$address")
     if [[ $client == http:* ]]; then options+=(--check "$client"); else options+=(--check "script:$unit"); fi
     before=$(main_pid)
+    if systemctl -q is-enabled "$unit.socket" 2>/dev/null && ! systemctl -q is-active "$unit.socket"; then before=; fi
     systole service add "$unit" -y "${options[@]}"
-    test "$(main_pid)" = "$before"
+    [ -z "$before" ] || test "$(main_pid)" = "$before"
 }
 
 answers() { timeout 10 "/etc/systole/service-checks.d/$unit" >/dev/null; }
