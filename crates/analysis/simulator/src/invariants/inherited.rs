@@ -49,13 +49,12 @@ pub(crate) fn loops_for_failure_in_maintenance(world: &World) -> bool {
 
 /// The members of a group that cannot follow their predecessor onto a guest, because only one of the two compares its host.
 fn members_with_other_attribute_target<'a>(model: &'a Model<'_>) -> impl Iterator<Item = &'a str> {
-    let reads_host =
-        |it: &Resource| it.meta.get("container-attribute-target").is_some_and(|it| **it == *"host");
+    let reads_host = |it| scheduler::placement::reads_host_attributes(model, it);
     model.colocations.values().filter(|it| it.source.is_none()).filter_map(move |it| {
         let (member, before) = (&model.resources[it.dependent], &model.resources[it.primary]);
         let is_on_guest = before.active_on.iter().any(|node| model.nodes[*node].is_guest());
         let is_member = member.parent.is_some_and(|it| model.resources[it].is_group());
-        (is_member && is_on_guest && reads_host(member) != reads_host(before))
+        (is_member && is_on_guest && reads_host(it.dependent) != reads_host(it.primary))
             .then_some(&*member.configured_id)
     })
 }

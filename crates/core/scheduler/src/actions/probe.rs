@@ -190,7 +190,7 @@ fn probe(model: &mut Model<'_>, resource: ResourceId, node: NodeId) -> bool {
     }
     let it = &model.resources[resource];
     let comes_with_container = it.launcher.is_some() && !it.is_remote_connection;
-    if comes_with_container || it.removed || state::is_probed(model, resource, node) {
+    if comes_with_container || it.removed || is_known_on(model, resource, node) {
         return false;
     }
     if !may_be_discovered(model, resource, node) || follows_from_guest(model, resource, node) {
@@ -198,6 +198,20 @@ fn probe(model: &mut Model<'_>, resource: ResourceId, node: NodeId) -> bool {
     }
     create(model, resource, node);
     true
+}
+
+/// The history of a migration with a remote node is read last. In a cloned group, it can then go to another instance than the
+/// histories of the other members on its node.
+fn is_known_on(model: &Model<'_>, resource: ResourceId, node: NodeId) -> bool {
+    let it = &model.resources[resource];
+    let instances = &model.resources[model.top_of(resource)].children;
+    let members = instances.iter().flat_map(|instance| &model.resources[*instance].children);
+    let mut same = members.filter(|member| model.resources[**member].configured_id == it.configured_id);
+    state::is_probed(model, resource, node)
+        || it.allow_migrate
+            && !it.unique
+            && model.applies(Difference::MigrationUnreachable)
+            && same.any(|member| state::is_probed(model, *member, node))
 }
 
 /// Whether the configuration has this primitive probed on the node.

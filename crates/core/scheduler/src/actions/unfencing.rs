@@ -1,7 +1,7 @@
 //! Unfencing: giving a node (back) its access to what fencing would take away (rules 3.14.8, 3.14.9, 3.15.9).
 
 use crate::model::book::{fence, relate};
-use crate::model::{ActionId, Model, NodeId, Properties, ResourceId};
+use crate::model::{ActionId, Difference, Model, NodeId, Properties, ResourceId};
 use crate::placement::in_iteration_order;
 
 /// Orders an action that needs the node to be unfenced after that (rule 3.14.8), and has the node
@@ -36,6 +36,11 @@ fn is_unfenced(model: &Model<'_>, node: NodeId) -> bool {
 /// unfenced, all others are that the device may run on.
 pub(super) fn trigger(model: &mut Model<'_>, resource: Option<ResourceId>, node: NodeId, reason: &str) {
     if !model.have_unfencing || resource.is_some_and(|it| !model.resources[it].is_fence_device) {
+        return;
+    }
+    // an unmanaged device is not restarted, so its history would ask for this in each plan; the nodes' digests still apply
+    if model.applies(Difference::DisabledUnfencing) && resource.is_some_and(|it| !model.resources[it].managed)
+    {
         return;
     }
     let nodes = match resource {

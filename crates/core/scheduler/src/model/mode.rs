@@ -59,7 +59,7 @@ differences! {
     MigrationUnreachable = "migration-unreachable",
     /// The source's history, not a comparison of clocks, decides after a failed `migrate_from` (rule 1.14.10).
     MigrationSource = "migration-source",
-    /// A disabled device is not recorded as having unfenced a node.
+    /// A disabled device is not recorded as having unfenced a node, and a changed one that is unmanaged unfences it only once.
     DisabledUnfencing = "disabled-unfencing",
     /// An instance with an unmanaged, promoted member counts towards `promoted-max` (rule 2.21.11).
     UnmanagedPromoted = "unmanaged-promoted",
@@ -73,7 +73,7 @@ differences! {
     StopOnly = "stop-only",
     /// The members of a cloned group stay together, whatever `collocated` says.
     ClonedGroup = "cloned-group",
-    /// Without fencing, only the shutdown locks of an offline node count, not its history.
+    /// Without fencing, only the shutdown locks of an offline node count, not its history. Locks make no remote node look offline.
     OfflineHistory = "offline-history",
     /// A running container moves to a remote node only if a stopped one would start there.
     ContainerMove = "container-move",

@@ -43,7 +43,7 @@ use cib::value::Score;
 pub(crate) use choose_node::in_iteration_order;
 pub(crate) use colocation::pairing::has_blocked_part;
 pub use promotion::restore_priorities;
-pub use tables::{attribute_for, host_of};
+pub use tables::{attribute_for, host_of, reads_host_attributes};
 
 /// The nodes of a table, best first (rule 2.13.2).
 pub(crate) fn sorted_nodes(model: &Model, table: &crate::model::NodeTable) -> Vec<NodeId> {

@@ -74,6 +74,15 @@ impl<'a> Replay<'a> {
         self.moves(model, node).has_changed(reference)
     }
 
+    /// A promotion replaces the entry of the start that has recovered the resource on this node (rule 1.14.10).
+    fn was_promoted_after(&self, model: &Model<'a>, reference: &HistoryEntry) -> bool {
+        let name = model.resources[self.resource].printable_id();
+        let own = super::history(model, self.node).iter().filter(|it| *it.id == **name);
+        let is_later =
+            |it: &HistoryEntry| it.operation() == Some("promote") && order::is_newer(it, reference);
+        model.applies(Difference::MigrationSource) && own.flat_map(|it| it.entries.iter()).any(is_later)
+    }
+
     /// A monitor found the resource not running on the node after `reference`.
     fn is_gone(&self, model: &mut Model<'a>, node: &Name, reference: &HistoryEntry) -> bool {
         self.moves(model, node).monitor.entry().is_some_and(|monitor| {
@@ -203,7 +212,7 @@ impl<'a> Replay<'a> {
         if target_known {
             self.suspect_target(model, &ends);
         }
-        if !self.has_changed(model, &ends.source, to) {
+        if !self.has_changed(model, &ends.source, to) && !self.was_promoted_after(model, to) {
             if !target_known {
                 self.add_dangling(model, ends.source_node);
             }

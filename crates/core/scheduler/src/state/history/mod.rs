@@ -63,7 +63,9 @@ fn pass<'a>(model: &mut Model<'a>, done: &mut [bool], later: &mut Later<'a>, is_
             continue;
         }
         let Some(node) = membership::node_of(model, state) else { continue };
-        let is_due = is_last && (model.options.fencing_enabled || remote::is_reconnecting(model, node));
+        let has_locks = model.nodes[node].is_remote() && defers_locks(model);
+        let is_due =
+            is_last && (model.options.fencing_enabled || has_locks || remote::is_reconnecting(model, node));
         if model.state.processed.contains_key(&node) || (!is_due && is_early(model, node)) {
             continue;
         }
@@ -88,10 +90,17 @@ fn is_early(model: &Model, node: NodeId) -> bool {
     if it.is_guest() {
         !is_started(it.connection) || !is_started(running::launcher_of_node(model, node))
     } else if it.is_remote() {
-        it.connection.is_none() || (!model.options.shutdown_lock && !is_started(it.connection))
+        let waits = !model.options.shutdown_lock || defers_locks(model);
+        it.connection.is_none() || (waits && !is_started(it.connection))
     } else {
         !model.options.fencing_enabled && !model.options.shutdown_lock && !it.online
     }
+}
+
+/// With `shutdown-lock`, Pacemaker reads a remote node's history at once. But that node looks offline until the history of its
+/// connection has been read, so its monitors and failures would be ignored.
+fn defers_locks(model: &Model) -> bool {
+    model.options.shutdown_lock && model.applies(Difference::OfflineHistory)
 }
 
 /// Rule 1.11.1.4.
