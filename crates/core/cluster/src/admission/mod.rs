@@ -52,7 +52,7 @@ pub(crate) struct Admission {
     /// Those that were ordered since that end.
     #[serde(default)]
     ordered_in_round: BTreeSet<String>,
-    /// The same for false fencings.
+    /// The false fencings that were reported during the join round.
     deferred_survivors: Vec<(NodeId, Remains)>,
     /// As last announced by a DC.
     unmanaged: Unmanaged,

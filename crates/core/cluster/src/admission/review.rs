@@ -38,6 +38,16 @@ impl Admission {
             .add_to(&mut steps.waits);
             planned.remove(is_meant);
         }
+        for id in cx.view().hosts.iter().filter(|id| !cx.view().members.contains(id)) {
+            // it has left in maintenance with a connection, and is not fenced while it runs Corosync
+            let node = NodeName::from(cx.known_name(*id));
+            let blocked = blocked_by(planned, |it| {
+                it.work() == Work::Operation && it.executor().is_some_and(|on| node == *on.name)
+            });
+            if !blocked.is_empty() {
+                Wait { blocked, ..pending_node(&node) }.add_to(&mut steps.waits);
+            }
+        }
         unfence_first(planned, fencing, cx);
         self.fence_cluster_nodes_first(planned, fencing, cx);
         let scene = fencing.scene(cx);

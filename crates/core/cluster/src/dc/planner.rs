@@ -147,7 +147,7 @@ impl InputEdits {
             let confirmed = || history.resource(&key.node, &key.resource).cloned();
             let shown = histories.entry((key.node.clone(), key.resource.clone())).or_insert_with(confirmed);
             if let Some(shown) = shown.as_mut().filter(|_| operation.is_delayed_monitor()) {
-                shown.record(&key.resource, &operation.entry);
+                shown.assume_monitor(&key.resource, &operation.entry);
             }
         }
         histories.extend(
@@ -276,7 +276,8 @@ impl Planner for SchedulerPlanner {
         let violations = plan.violations();
         let warnings = plan.warnings();
         Planned {
-            warnings: warnings.iter().map(ToString::to_string).collect(),
+            // line numbers mean nothing in a live CIB
+            warnings: warnings.iter().map(|it| it.text.clone()).collect(),
             severity: warnings.iter().map(|notice| severity(notice.severity)).max(),
             violations: violations.iter().map(ToString::to_string).collect(),
             remotes_in_reach: plan.remotes_in_reach(),

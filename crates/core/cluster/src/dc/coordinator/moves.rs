@@ -99,8 +99,8 @@ impl Moves {
                 node: key.node,
             }))
         };
-        let launchers = launchers(cx);
-        if !self.left.is_empty() && !launchers.is_empty() {
+        if !self.left.is_empty() {
+            let launchers = launchers(cx);
             let returns = &(&places(Op::Start) - &places(Op::Stop)) & &self.left;
             self.restarted.extend(returns.into_iter().filter(|it| launchers.contains(it.resource.as_str())));
         }

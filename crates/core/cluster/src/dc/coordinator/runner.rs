@@ -152,6 +152,11 @@ impl Runner {
         self.walker.finish(action, if is_success { Outcome::Done } else { Outcome::Failed });
     }
 
+    /// The action has ended with its node's daemon. A lost notification must not keep the `post-` notifications from the others.
+    fn finish_lost(&mut self, action: u32) {
+        self.finish(action, self.walker.action(action).is_some_and(|it| Op::of(it) == Op::Notify));
+    }
+
     fn skip(&mut self, action: u32) {
         self.is_interrupted = true;
         self.release(action);
@@ -330,7 +335,7 @@ impl Runner {
         let lost = BTreeSet::from_iter(self.open_actions().filter(is_lost).map(|action| action.id));
         self.sent.retain(|_, sent| !lost.contains(&sent.action));
         self.is_interrupted |= !lost.is_empty();
-        lost.into_iter().for_each(|id| self.finish(id, false));
+        lost.into_iter().for_each(|id| self.finish_lost(id));
     }
 
     /// A join round discards the orders that were on their way, and a daemon that has restarted has lost its operations.
@@ -347,7 +352,7 @@ impl Runner {
             } else if pending == own.as_ref() {
                 self.sent.insert(key, Sent { is_delivered: true, ..sent });
             } else if sent.is_delivered {
-                self.finish(sent.action, false);
+                self.finish_lost(sent.action);
             } else {
                 self.walker.put_back(sent.action);
             }

@@ -63,6 +63,21 @@ impl ResourceHistory {
         self.entries.extend(entry.slots(resource).into_iter().map(|slot| (slot, shared.clone())));
     }
 
+    /// For the scheduler's input: takes a monitor that waits for its first run. A plan would order a pending one again, and so
+    /// restart its delay. It is shown as passed if that only repeats what is known.
+    pub(crate) fn assume_monitor(&mut self, resource: &str, pending: &Entry) {
+        let is_promoted = self.last(resource).is_some_and(Entry::leaves_promoted);
+        let exit_code = if is_promoted { ExitCode::PROMOTED } else { ExitCode::OK };
+        if !self.works(resource) || pending.expected != exit_code {
+            return self.record(resource, pending);
+        }
+        let call_id = self.entries.values().map(|it| it.call_id).max().unwrap_or(0) + 1;
+        self.record(
+            resource,
+            &Entry { status: ExecutionStatus::Done, exit_code, call_id, ..pending.clone() },
+        );
+    }
+
     /// A demotion tells neither that an earlier failure is over nor with which parameters the instance runs, so the result
     /// before it, which does, stays beside it (rule 4.29.9).
     fn keep_last_active(&mut self, resource: &str, next: &Entry) {
