@@ -372,7 +372,13 @@ impl Accounts {
         let is_unknown = |end: &End| end.is_behind || !end.witnesses.contains(&incarnation(world, requester));
         let account = self.of(target);
         let problem = match &account.end {
-            _ if account.has_fault || world.falsely_fenced.contains(target) => return None,
+            _ if account.has_fault => return None,
+            // a false fencing has not answered its fault; that ends when the host has joined again
+            end if (end.is_some() || account.former_end.is_some())
+                && world.falsely_fenced.contains(target) =>
+            {
+                return None;
+            }
             None if world.remotes.contains_key(target) && account.holder.is_none() => return None,
             None if was_ticket_lost => return None,
             // it is starting, but the DC has heard neither of that nor of its end

@@ -68,7 +68,7 @@ impl Operation {
         let host = &self.job.on_node;
         (self.job.interval == 0 || self.job.start_delay == 0)
             && world.time < self.deadline
-            && self.executor.node(world).is_some()
+            && self.executor.node(world).is_some_and(|it| it.phase() != cluster::Phase::Ended)
             && !world.lacks_storage(host)
             && (!world.remotes.contains_key(host)
                 || presence.has_stayed(world, self.executor, host, self.since))
