@@ -44,7 +44,7 @@ pub(super) fn all(cluster: &Rehearsal, present: Option<&Catalog>) -> Vec<String>
         ),
         (
             parts().any(|it| it.is_watched),
-            "fast detection sees a crash at once; a service that hangs is found only at its monitor's interval",
+            "fast detection sees a crash at once; only a monitor that asks the service finds a hang, so a systemd unit needs a service check",
         ),
         (
             parts().any(|it| it.is_watched && it.is_watch_unreported),
