@@ -47,7 +47,7 @@ finds_typo() {
 
 has_failed() { test "$(crm_failcount -r "$unit" -N "$HOSTNAME" -G -q)" -gt 0; }
 is_noticed() { PAUSE=2 await has_failed; }
-move() { systole service move "$unit" "$1"; }
+move() { is_located "$unit" "$1" || systole service move "$unit" "$1"; }
 start_by_hand() { systemctl start "$unit" || true; }
 remove() { systole service remove "$unit" -y; }
 

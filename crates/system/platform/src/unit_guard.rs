@@ -73,8 +73,13 @@ impl Guards {
 
     /// It takes effect with the next [`reload`].
     pub fn install(&self, unit: &str) -> io::Result<()> {
-        let target =
-            self.package.join(if unit.ends_with(".socket") { "guard-socket.conf" } else { "guard.conf" });
+        let target = self.package.join(if unit.ends_with(".socket") {
+            "guard-socket.conf"
+        } else if Unit::inspect(unit).is_ok_and(|it| it.is_init_script()) {
+            "guard-script.conf"
+        } else {
+            "guard.conf"
+        });
         if !target.exists() {
             return Err(io::Error::other(format!("{} of Systole's package is missing", target.display())));
         }

@@ -224,6 +224,7 @@ impl Tree {
             ("packaging/logind.conf", "usr/lib/systemd/logind.conf.d/zz-systole.conf"),
             ("packaging/firewalld.xml", "usr/lib/firewalld/services/systole-host.xml"),
             ("packaging/guard.conf", "usr/share/systole/guard.conf"),
+            ("packaging/guard-script.conf", "usr/share/systole/guard-script.conf"),
             ("packaging/guard-socket.conf", "usr/share/systole/guard-socket.conf"),
             ("packaging/pam", PAM),
         ];

@@ -1,12 +1,13 @@
 //! A user's systemd unit, before the cluster takes it over.
 
-use std::io;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
+use std::{fs, io};
 
 use api::{UnitAction, UnitDetails, UnitOnHost};
 use platform::drop_in;
 use platform::unit::{Fault, Unit};
-use platform::unit_guard::Guards;
+use platform::unit_guard::{Guards, reload};
 
 use crate::program::output;
 
@@ -56,7 +57,7 @@ pub(super) fn perform(unit: &str, action: UnitAction) -> io::Result<UnitOnHost> 
             drop_in::write(Path::new(drop_in::DIRECTORY), &unit)?;
             output(&["systemctl", "daemon-reload"])?;
         }
-        UnitAction::Stop => _ = output(&["systemctl", "stop", "--", &unit])?,
+        UnitAction::Stop => stop(&unit)?,
     }
     let unit = Unit::inspect(&unit)?;
     full_name(unit.name())?;
@@ -90,6 +91,20 @@ fn details(unit: &Unit) -> io::Result<UnitDetails> {
         stop_timeout_s,
         local_data: unit.local_data(&|_| false).iter().map(|it| it.display().to_string()).collect(),
     })
+}
+
+/// systemd also ends the processes that an init script leaves running, as it does under the guard.
+fn stop(unit: &str) -> io::Result<()> {
+    let stop = || output(&["systemctl", "stop", "--", unit]).map(drop);
+    if !Unit::inspect(unit)?.is_init_script() {
+        return stop();
+    }
+    let directory = Path::new(drop_in::DIRECTORY).join(format!("{unit}.d"));
+    let file = directory.join("zz-systole-stop.conf");
+    fs::DirBuilder::new().recursive(true).mode(0o755).create(&directory)?;
+    fs::write(&file, "[Service]\nKillMode=control-group\n")?;
+    let stopped = reload().and_then(|()| stop());
+    stopped.and(fs::remove_file(file).and_then(|()| reload()))
 }
 
 /// `systemctl disable` also removes the link to a unit file outside systemd's directories, so that is put back.

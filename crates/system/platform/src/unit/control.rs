@@ -63,6 +63,11 @@ impl Unit {
         self.get("Type") == "oneshot"
     }
 
+    /// systemd has generated it from an init script, and by default leaves the processes that the script has not stopped.
+    pub fn is_init_script(&self) -> bool {
+        self.init_script().is_some()
+    }
+
     fn does_nothing(&self) -> bool {
         let mut commands = ["ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop"]
             .into_iter()
