@@ -36,17 +36,18 @@ pub fn table(table: &Table) -> String {
 
 /// How to try a running service on a node where it has never run.
 fn drill(table: &Table) -> Option<String> {
-    let running = table
-        .services
-        .iter()
-        .rev()
-        .filter(|row| row.nodes.values().any(|it| !it.untried && it.last_ran.is_some()));
-    let mut cells = running.flat_map(|row| row.nodes.iter().map(move |(node, cell)| (&row.id, node, cell)));
-    let (id, node, _) =
-        cells.find(|(.., it)| it.untried && it.issues.iter().all(|it| it.impact <= Impact::Risk))?;
+    let running =
+        table.services.iter().filter(|row| row.nodes.values().any(|it| !it.untried && it.last_ran.is_some()));
+    let cells = running.flat_map(|row| row.nodes.iter().map(move |(node, cell)| (&row.id, node, cell)));
+    let is_fit = |it: &Cell| it.untried && it.issues.iter().all(|it| it.impact <= Impact::Risk);
+    // a service's name is shorter than those of its address and sockets
+    let (id, node, _) = cells.clone().filter(|it| is_fit(it.2)).min_by_key(|it| it.0.len())?;
+    let has_data = cells.flat_map(|it| &it.2.issues).any(|it| it.kind == "local-data");
+    let caution =
+        if has_data { "Share the local data first, or clients get the other node's data.\n" } else { "" };
     Some(format!(
         "\nUntried: the service has never run on that node, and only a start proves that it can. Both of these interrupt it briefly:\n  \
-         systole roll    # a failover drill\n  systole service move {id} {}    # try one node\n",
+         systole roll    # a failover drill\n  systole service move {id} {}    # try one node\n{caution}",
         api::shell_word(&plain(node))
     ))
 }
