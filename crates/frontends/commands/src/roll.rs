@@ -40,6 +40,7 @@ pub struct Roll {
     /// Where each service was provided at the end.
     pub services: BTreeMap<String, Vec<String>>,
     /// The second copies, fencings and failures since it began.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<String>,
     /// The keys of those, and of the earlier ones. `None` after a leader of 0.4.0.
     #[serde(skip_serializing_if = "Option::is_none")]
