@@ -32,6 +32,9 @@ pub const TIMEOUT: Duration = Duration::from_secs(10);
 /// They wait so long for the list of listening sockets, in addition.
 const PORTS_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Begins each [`Checked::fingerprint`]. Raise it when a release computes another one for the same host: they are stored.
+pub const FINGERPRINT_VERSION: &str = "2:";
+
 /// What to check.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Input {
@@ -154,7 +157,8 @@ pub async fn run(input: Input) -> Result<Output, String> {
             .items
             .sort_by(|one, other| (&one.0.kind, &one.0.subject).cmp(&(&other.0.kind, &other.0.subject)));
         found.items.dedup_by(|one, other| one.0 == other.0);
-        let fingerprint = hex::encode(config::digest(format!("{}{found:?}", it.definition).as_bytes()));
+        let digest = hex::encode(config::digest(format!("{}{found:?}", it.definition).as_bytes()));
+        let fingerprint = format!("{FINGERPRINT_VERSION}{digest}");
         let items = found.items.into_iter().map(|(item, digests)| {
             // the subject is included, so that two files cannot be compared with each other
             let sign = |digest: &Vec<u8>| ring::hmac::sign(&key, &[item.subject.as_bytes(), digest].concat());

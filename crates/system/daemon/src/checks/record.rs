@@ -278,7 +278,11 @@ impl Past {
     /// Adds what an earlier daemon has stored. What was observed meanwhile is newer.
     pub fn inherit(&mut self, stored: Past) {
         self.restarts = stored.restarts;
-        for (id, old) in stored.resources {
+        for (id, mut old) in stored.resources {
+            // that of another release would look like a repair of the host, so it is taken again
+            for failure in old.failures.values_mut() {
+                failure.fingerprint.take_if(|it| !it.starts_with(checks::FINGERPRINT_VERSION));
+            }
             let new = self.resources.entry(id).or_default();
             if new.last_ran.is_none() && new.failures.is_empty() {
                 (new.last_ran, new.failures, new.crashes) = (old.last_ran, old.failures, old.crashes);
