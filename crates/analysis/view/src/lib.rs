@@ -3,6 +3,7 @@
 #![warn(clippy::iter_over_hash_type)]
 
 pub mod board;
+pub mod checkup;
 pub mod health;
 pub mod incidents;
 pub mod markup;

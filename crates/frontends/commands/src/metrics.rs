@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use change::Configuration;
-use change::checkup::Timeouts;
+use view::checkup::Timeouts;
 use scheduler::model::NodeKind;
 use view::health::Health;
 use view::status::Status;

@@ -6,7 +6,6 @@
 pub mod access;
 pub mod catalog;
 pub mod checks;
-pub mod checkup;
 pub mod clones;
 pub mod configuration;
 pub mod constraints;

@@ -25,7 +25,7 @@ mod words;
 
 pub use advice::Risk;
 pub use cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
-pub(crate) use change::mark_fenced;
+pub(crate) use self::change::mark_fenced;
 pub use facts::{ClusterWait, Complaint, Facts, FenceTrouble, FencingLoop};
 pub use guard::Guard;
 pub use json::{

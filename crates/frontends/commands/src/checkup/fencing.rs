@@ -1,7 +1,7 @@
 //! Advice about fence devices, from the model that the cluster fences by.
 
 use change::Configuration;
-use change::checkup::{Advice, Fix, Topic, has_priorities, has_priority_delay};
+use view::checkup::{Advice, Fix, Topic, has_priorities, has_priority_delay};
 use cib::Cib;
 use cib::iso8601::Clock;
 use cluster_types::fencing::devices::Devices;

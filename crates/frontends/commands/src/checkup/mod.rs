@@ -6,7 +6,7 @@ mod placement;
 use std::collections::{BTreeMap, BTreeSet};
 
 use change::Configuration;
-use change::checkup::{Advice, Fix, Topic};
+use view::checkup::{Advice, Fix, Topic};
 use cib::iso8601::Clock;
 use view::health::subjects::ACCEPTED;
 use view::preview::Trial;
@@ -59,7 +59,7 @@ pub fn tried(
 fn untried(configuration: &Configuration, now: Clock) -> Vec<Advice> {
     let is_over = |constraint| crate::lifetime::is_over(configuration.document.element(constraint));
     let (cib, _) = cib::Cib::from_document(&configuration.document);
-    let mut all = change::checkup::advice(configuration, is_over);
+    let mut all = view::checkup::advice(configuration, is_over);
     all.extend(fencing::advice(configuration, &cib, now));
     placement::revise(&mut all, &cib, now);
     all

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use change::checkup::{Advice, Fix, Topic};
+use view::checkup::{Advice, Fix, Topic};
 use cib::Cib;
 use cib::iso8601::Clock;
 use cib::value::{Role, Score};

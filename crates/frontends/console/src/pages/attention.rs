@@ -1,6 +1,6 @@
 //! What needs an administrator, each with the change that fixes it: problems, risks, and leftovers of earlier work.
 
-use change::checkup::{self, Advice, Fix, Topic};
+use view::checkup::{self, Advice, Fix, Topic};
 use serde::Serialize;
 use view::health::Finding;
 use view::why::{Cause, FenceTrouble, NodeTrouble, Remedy, Risk};

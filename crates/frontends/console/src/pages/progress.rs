@@ -61,7 +61,7 @@ pub fn progress(events: &[Arc<Event>], configuration: &Configuration) -> Option<
             format!("{operation} of {resource} on {node}")
         },
         since_ms,
-        limit_ms: change::checkup::Timeouts::of(configuration).get(resource, operation, 0),
+        limit_ms: view::checkup::Timeouts::of(configuration).get(resource, operation, 0),
     });
     let total = plan?.number("actions");
     Some(Progress {

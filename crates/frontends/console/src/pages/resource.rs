@@ -236,7 +236,7 @@ pub fn runs(picture: &Picture, is_wanted: impl Fn(&str, &str) -> bool) -> Vec<Ru
     let mut all: Vec<_> =
         resources.flat_map(|(node, it)| it.operations.iter().map(move |run| (node, &it.id, run))).collect();
     all.sort_by_key(|(.., run)| std::cmp::Reverse(run.last_rc_change));
-    let timeouts = change::checkup::Timeouts::of(&picture.shown);
+    let timeouts = view::checkup::Timeouts::of(&picture.shown);
     let runs = all.into_iter().take(MAX_RUNS).map(|(node, id, run)| Run {
         resource: base_name(id).to_owned(),
         node: node.clone(),

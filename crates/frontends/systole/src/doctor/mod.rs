@@ -8,7 +8,7 @@ mod shutdown;
 
 use std::process::ExitCode;
 
-use change::checkup::Advice;
+use view::checkup::Advice;
 use change::{Configuration, findings};
 use commands::colour::{self, Colour};
 use commands::source::{NO_STATUS, Source};

@@ -1,6 +1,6 @@
 //! A remedy as data, so that the printed command and the change that was tried on a copy are the same.
 
-use crate::Configuration;
+use change::Configuration;
 
 /// One change of the configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use xml::NodeId;
 
 use super::{Advice, Fix, Topic, constraints, primitives};
-use crate::Configuration;
+use change::Configuration;
 
 pub(super) fn advice(configuration: &Configuration) -> Vec<Advice> {
     let of_type = |kind: &'static str| {

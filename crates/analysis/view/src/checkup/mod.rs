@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use cib::value::parse_interval;
 use xml::NodeId;
 
-use crate::configuration::RESOURCE_TAGS;
-use crate::{Configuration, properties};
+use change::configuration::RESOURCE_TAGS;
+use change::{Configuration, properties};
 pub use fix::Fix;
 
 /// One thing that is better changed.
@@ -260,7 +260,7 @@ pub const CHECK_REPLICATION: &str =
 
 /// Whether the constraint was made by a ban of the promoted role.
 pub fn bans_promotion(configuration: &Configuration, constraint: NodeId) -> bool {
-    crate::moves::Way::of(configuration.id(constraint)) == Some(crate::moves::Way::Ban)
+    change::moves::Way::of(configuration.id(constraint)) == Some(change::moves::Way::Ban)
         && configuration
             .children(constraint)
             .into_iter()
@@ -275,7 +275,7 @@ fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool
             .descendants(*it)
             .iter()
             .any(|inner| configuration.name(*inner) == "date_expression");
-        crate::moves::Way::of(id).is_some() && (!ends || is_over(*it))
+        change::moves::Way::of(id).is_some() && (!ends || is_over(*it))
     };
     let advice = |it: NodeId| {
         let (id, resource) = (configuration.id(it), configuration.attribute(it, "rsc"));
@@ -465,7 +465,7 @@ fn moves_back(configuration: &Configuration) -> Vec<Advice> {
     let (resources, mut scores) = (by_id(configuration), BTreeMap::new());
     for location in constraints(configuration, "rsc_location")
         .into_iter()
-        .filter(|it| crate::moves::Way::of(configuration.id(*it)).is_none())
+        .filter(|it| change::moves::Way::of(configuration.id(*it)).is_none())
     {
         let (id, score) =
             (configuration.attribute(location, "rsc"), configuration.attribute(location, "score"));
