@@ -6,9 +6,9 @@ use change::Configuration;
 use cib::Cib;
 use cib::options::NoQuorumPolicy;
 use cluster_types::ExecutionStatus;
-use cluster_types::fencing::WATCHDOG_DEVICE;
 use cluster_types::fencing::devices::Devices;
 use cluster_types::fencing::outlook::{self, NodeOutlook};
+use cluster_types::fencing::{EXECUTOR_LOST, OWNER_LOST, TARGET_RETURNED, WATCHDOG_DEVICE};
 use view::health::Health;
 use view::why::{Complaint, Facts, FenceTrouble, FencingLoop, Votes};
 
@@ -95,14 +95,17 @@ fn outlooks(configuration: &Configuration, cib: &Cib, devices: &Devices, watchdo
         .collect()
 }
 
-/// The failed attempts since a device last fenced the node. A manual confirmation says nothing about the device.
+/// The failed attempts since a device last fenced the node. A manual confirmation says nothing about the device, nor
+/// does an attempt that the loss of a node has interrupted.
 pub fn failures(history: &[api::Fencing], node: &str) -> Option<FenceTrouble> {
     let own = || {
         history.iter().filter(|it| it.action != "on" && !it.merged && it.target.eq_ignore_ascii_case(node))
     };
     let success = own().filter(|it| it.state == "done" && !it.devices.is_empty()).map(|it| it.at_ms).max();
     let failed = own().filter(|it| it.state == "failed" && it.status != ExecutionStatus::Cancelled.number());
-    let failed: Vec<_> = failed.filter(|it| Some(it.at_ms) > success).collect();
+    let is_interrupted =
+        |it: &api::Fencing| [OWNER_LOST, EXECUTOR_LOST, TARGET_RETURNED].contains(&&*it.reason);
+    let failed: Vec<_> = failed.filter(|it| Some(it.at_ms) > success && !is_interrupted(it)).collect();
     let reason = view::plain::plain(&failed.iter().max_by_key(|it| it.at_ms)?.reason).into_owned();
     Some(FenceTrouble::Failed { times: failed.len(), reason })
 }

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use change::Configuration;
-use view::checkup::Timeouts;
 use scheduler::model::NodeKind;
+use view::checkup::Timeouts;
 use view::health::Health;
 use view::status::Status;
 use view::status::history::NodeHistory;

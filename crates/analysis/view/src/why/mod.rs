@@ -23,9 +23,9 @@ mod text;
 pub(crate) mod waits;
 mod words;
 
+pub(crate) use self::change::mark_fenced;
 pub use advice::Risk;
 pub use cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
-pub(crate) use self::change::mark_fenced;
 pub use facts::{ClusterWait, Complaint, Facts, FenceTrouble, FencingLoop};
 pub use guard::Guard;
 pub use json::{

@@ -20,3 +20,8 @@ pub const DC_CLIENT: &str = "systole";
 
 /// Its agent, which is part of the cluster manager.
 pub const WATCHDOG_AGENT: &str = "fence_watchdog";
+
+/// Reasons of failed fencings that say nothing about the device. Nodes exchange them, so the texts must not change.
+pub const OWNER_LOST: &str = "the node that managed it is lost";
+pub const EXECUTOR_LOST: &str = "the node that used the device is lost";
+pub const TARGET_RETURNED: &str = "the node came back meanwhile, and was lost again";

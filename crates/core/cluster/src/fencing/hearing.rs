@@ -24,6 +24,9 @@ pub struct Hearing {
     silent: BTreeMap<NodeId, u64>,
     /// Silences that count if their host is still a member at that moment; one that rebooted is not.
     ended: Vec<(u64, NodeId, Silence)>,
+    /// When each member came into the view. A silence that began earlier was not that of a running member.
+    #[serde(default)]
+    arrived: BTreeMap<NodeId, u64>,
     silences: Silences,
     /// This lags by some seconds.
     #[serde(default)]
@@ -96,11 +99,19 @@ impl Fencing {
         let node = cx.known_name(host);
         cx.notice(Severity::Info, format!("{node} is responding again after {}", seconds(length)));
         let silence = Silence { node, milliseconds: length, at: cx.now.epoch() };
-        self.hearing.ended.push((cx.now.monotonic + times.timeout(), host, silence));
+        let began = cx.now.epoch_ms.saturating_sub_unsigned(length);
+        let was_fenced = (self.history.latest_end(&silence.node))
+            .is_some_and(|it| it.state.is_pending() || it.at >= began);
+        let has_rejoined = self.hearing.arrived.get(&host).is_some_and(|at| at + length > cx.now.monotonic);
+        if !was_fenced && !has_rejoined {
+            self.hearing.ended.push((cx.now.monotonic + times.timeout(), host, silence));
+        }
     }
 
     /// Called with a new view while the old one is still in force.
     pub fn before_view(&mut self, view: &View, cx: &mut Context) {
+        let arrived = view.members.iter().filter(|id| !cx.view().members.contains(id));
+        self.hearing.arrived.extend(arrived.map(|id| (*id, cx.now.monotonic)));
         let Some(times) = self.hearing.times else { return };
         self.hearing.ended.retain(|(_, host, _)| view.members.contains(host));
         let came: Vec<NodeId> =

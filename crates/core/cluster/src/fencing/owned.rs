@@ -189,7 +189,7 @@ impl Owned {
         if state == FenceState::Done && record.takes_down() && scene.is_gone_again(&record) {
             record.state = FenceState::Failed;
             record.status = ExecutionStatus::Error.number();
-            record.reason = "the node came back meanwhile, and was lost again".to_owned();
+            record.reason = cluster_types::fencing::TARGET_RETURNED.to_owned();
         }
         vec![Step::Announce(record)]
     }

@@ -423,7 +423,7 @@ impl FenceOperation {
             }
             None if is_over => self.result(attempt, true, ExecutionStatus::Done, ""),
             Some(node) if !context.members.contains(&node) => {
-                self.result(attempt, false, ExecutionStatus::Error, "the node that used the device is lost")
+                self.result(attempt, false, ExecutionStatus::Error, cluster_types::fencing::EXECUTOR_LOST)
             }
             Some(_) if is_over => {
                 let reason = "no result from the node that uses the device";

@@ -145,7 +145,7 @@ impl Fencing {
         let failed = |record| FenceRecord {
             state: FenceState::Failed,
             status: ExecutionStatus::Error.number(),
-            reason: "the node that managed it is lost".to_owned(),
+            reason: cluster_types::fencing::OWNER_LOST.to_owned(),
             at,
             ..record
         };

@@ -1,12 +1,12 @@
 //! Advice about fence devices, from the model that the cluster fences by.
 
 use change::Configuration;
-use view::checkup::{Advice, Fix, Topic, has_priorities, has_priority_delay};
 use cib::Cib;
 use cib::iso8601::Clock;
 use cluster_types::fencing::devices::Devices;
 use cluster_types::fencing::outlook;
 use cluster_types::fencing::race::Race;
+use view::checkup::{Advice, Fix, Topic, has_priorities, has_priority_delay};
 
 pub(super) fn advice(configuration: &Configuration, cib: &Cib, now: Clock) -> Vec<Advice> {
     let input = cib::rule::RuleInput::at(now.now);

@@ -6,8 +6,8 @@ mod placement;
 use std::collections::{BTreeMap, BTreeSet};
 
 use change::Configuration;
-use view::checkup::{Advice, Fix, Topic};
 use cib::iso8601::Clock;
+use view::checkup::{Advice, Fix, Topic};
 use view::health::subjects::ACCEPTED;
 use view::preview::Trial;
 use view::why::Risk;

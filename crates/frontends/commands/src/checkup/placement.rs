@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use view::checkup::{Advice, Fix, Topic};
 use cib::Cib;
 use cib::iso8601::Clock;
 use cib::value::{Role, Score};
 use scheduler::model::{Model, NodeId, PlanOptions, Resource, ResourceId};
 use scheduler::state::find_resource;
+use view::checkup::{Advice, Fix, Topic};
 use view::health::subjects::Subjects;
 
 /// More than any usual stickiness, and still no mandatory colocation.

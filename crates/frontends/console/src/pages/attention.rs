@@ -1,7 +1,7 @@
 //! What needs an administrator, each with the change that fixes it: problems, risks, and leftovers of earlier work.
 
-use view::checkup::{self, Advice, Fix, Topic};
 use serde::Serialize;
+use view::checkup::{self, Advice, Fix, Topic};
 use view::health::Finding;
 use view::why::{Cause, FenceTrouble, NodeTrouble, Remedy, Risk};
 

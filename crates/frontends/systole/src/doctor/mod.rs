@@ -8,12 +8,12 @@ mod shutdown;
 
 use std::process::ExitCode;
 
-use view::checkup::Advice;
 use change::{Configuration, findings};
 use commands::colour::{self, Colour};
 use commands::source::{NO_STATUS, Source};
 use commands::{Problem, clock};
 use serde_json::{Value, json};
+use view::checkup::Advice;
 use view::why::Risk;
 
 use crate::format::{Format, Saved};
