@@ -4,6 +4,7 @@
 mod links;
 mod setup;
 mod syntax;
+mod unnamed;
 
 pub use setup::{Crypto, Setup, Transport};
 pub use syntax::{parse, set_in_text};
@@ -19,9 +20,14 @@ pub struct Section {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Item {
-    Setting { name: String, value: String },
+    Setting {
+        name: String,
+        value: String,
+    },
     Section(Section),
     Comment(String),
+    /// A node that the file leaves unnamed or does not list. It is never written: see [`Section::identify`].
+    Identified(Member),
 }
 
 /// A member as the node list has it.
@@ -128,21 +134,29 @@ impl Section {
         self.items.retain(|item| !matches!(item, Item::Section(section) if section.name == name));
     }
 
-    /// The members in the order of the file. One without a name is called by its first address, as
-    /// configurations of old have it.
+    /// The members in the order of the file. One without a name is called by its first address, unless it
+    /// was [identified](Section::identify).
     pub fn members(&self) -> Vec<Member> {
+        match self.has_node_list() {
+            true => self.nodes().map(Section::member).collect(),
+            false => self.identified().cloned().collect(),
+        }
+    }
+
+    fn nodes(&self) -> impl Iterator<Item = &Section> {
         let lists = self.sections().filter(|section| section.name == "nodelist");
-        let nodes = lists.flat_map(Section::sections).filter(|section| section.name == "node");
-        nodes
-            .map(|node| {
-                let addresses: Vec<String> = (0..MAX_LINKS)
-                    .filter_map(|link| node.get(&format!("ring{link}_addr")).map(str::to_owned))
-                    .collect();
-                let name = node.get("name").or(addresses.first().map(String::as_str));
-                let id = node.get("nodeid").and_then(|id| id.parse().ok()).unwrap_or(0);
-                Member { name: name.unwrap_or_default().to_owned(), id, addresses }
-            })
-            .collect()
+        lists.flat_map(Section::sections).filter(|section| section.name == "node")
+    }
+
+    /// Of a section `node`.
+    fn member(&self) -> Member {
+        let addresses: Vec<String> = (0..MAX_LINKS)
+            .filter_map(|link| self.get(&format!("ring{link}_addr")).map(str::to_owned))
+            .collect();
+        let identified = self.identified().next().map(|it| it.name.as_str());
+        let name = self.get("name").or(identified).or(addresses.first().map(String::as_str));
+        let id = self.get("nodeid").and_then(|id| id.parse().ok()).unwrap_or(0);
+        Member { name: name.unwrap_or_default().to_owned(), id, addresses }
     }
 
     /// Adds a member with the lowest free id, and fits the quorum options to the new number.
@@ -150,6 +164,9 @@ impl Section {
     /// # Errors
     /// The name or an address is taken, or it has not as many addresses as the others.
     pub fn add_member(&mut self, name: &str, addresses: &[String]) -> Result<u32, String> {
+        if self.identified().next().is_some() {
+            self.require_node_list()?;
+        }
         let members = self.members();
         for member in &members {
             if member.name == name {
@@ -176,9 +193,7 @@ impl Section {
 
     /// Takes a member out, and fits the quorum options. Gives whether it was there.
     pub fn remove_member(&mut self, name: &str) -> bool {
-        let is_it = |node: &Section| {
-            node.name == "node" && node.get("name").or_else(|| node.get("ring0_addr")) == Some(name)
-        };
+        let is_it = |node: &Section| node.name == "node" && node.member().name == name;
         let mut found = false;
         for item in &mut self.items {
             if let Item::Section(list) = item {
@@ -211,7 +226,7 @@ impl Section {
     /// Watchdog fencing without disks needs exactly one half of a split cluster to lose quorum (rule 6.9.1).
     pub fn needs_tie_breaker(&self) -> bool {
         let has_one = self.section("quorum").and_then(|quorum| quorum.get("auto_tie_breaker")) == Some("1");
-        self.members().len().is_multiple_of(2) && !has_one && self.quorum_device().is_none()
+        self.size().is_multiple_of(2) && !has_one && self.quorum_device().is_none()
     }
 
     pub fn set_tie_breaker(&mut self) {
@@ -221,7 +236,7 @@ impl Section {
 
     /// The rule of two votes belongs to exactly two nodes without a tie-breaker or a device (rule 6.4.1).
     pub fn fit_quorum(&mut self) {
-        let is_pair = self.members().len() == 2;
+        let is_pair = self.size() == 2;
         let quorum = self.section_mut("quorum");
         let breaks_ties = quorum.get("auto_tie_breaker") == Some("1") || quorum.section("device").is_some();
         quorum.set("two_node", if is_pair && !breaks_ties { "1" } else { "" });
@@ -237,7 +252,7 @@ impl Display for Section {
 fn write_items(out: &mut impl Write, items: &[Item], depth: usize) -> fmt::Result {
     let indent = "    ".repeat(depth);
     for (number, item) in items.iter().enumerate() {
-        let follows = number.checked_sub(1).map(|before| &items[before]);
+        let follows = items[..number].iter().rfind(|it| !matches!(it, Item::Identified(_)));
         match item {
             Item::Setting { name, value } => {
                 if matches!(follows, Some(Item::Section(_))) {
@@ -245,6 +260,7 @@ fn write_items(out: &mut impl Write, items: &[Item], depth: usize) -> fmt::Resul
                 }
                 writeln!(out, "{indent}{name}: {value}")?;
             }
+            Item::Identified(_) => {}
             Item::Comment(text) => writeln!(out, "{indent}{text}")?,
             Item::Section(section) => {
                 if matches!(follows, Some(Item::Section(_) | Item::Setting { .. })) {

@@ -5,15 +5,15 @@ use super::{Item, MAX_LINKS, Section, check_value};
 use crate::Pair;
 
 impl Section {
-    fn nodes_mut(&mut self) -> impl Iterator<Item = &mut Section> {
+    pub(super) fn nodes_mut(&mut self) -> impl Iterator<Item = &mut Section> {
         let lists = self.items.iter_mut().filter_map(|item| item.as_section("nodelist"));
         lists.flat_map(|list| list.items.iter_mut()).filter_map(|item| item.as_section("node"))
     }
 
     /// The node of this name. One that is known only by its first address gets that as its name (rule 6.1.2).
     pub(super) fn node_mut(&mut self, name: &str) -> Result<&mut Section, String> {
-        let found =
-            self.nodes_mut().find(|node| node.get("name").or_else(|| node.get("ring0_addr")) == Some(name));
+        self.require_node_list()?;
+        let found = self.nodes_mut().find(|node| node.member().name == name);
         let node = found.ok_or_else(|| format!("there is no node '{name}' in the cluster"))?;
         node.set("name", name);
         Ok(node)
