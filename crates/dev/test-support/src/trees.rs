@@ -73,6 +73,8 @@ pub enum Kind {
     Pacemaker,
     /// Fresh, of that release.
     Debian13,
+    /// Like `Pacemaker`, of the release with this code name.
+    PacemakerOf(&'static str),
     /// Fresh, with the package of this database server.
     Database(&'static str),
     /// Fresh, with the packages of many services ready to install.
@@ -93,6 +95,7 @@ fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
         Kind::Fresh => format!("{STORE}{NEIGHBOURS}\n"),
         Kind::Debian13 => format!("{STORE}{NEIGHBOURS}\niptables\n"),
         Kind::Pacemaker => format!("{STORE}{NEIGHBOURS}\n{CLIENTS}"),
+        Kind::PacemakerOf(_) => "--reinstall pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs\n".to_owned(),
         // the rest was copied with the fresh tree
         Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\n".to_owned(),
         Kind::Database(_) => "resource-agents-paf iptables\n".to_owned(),
@@ -117,10 +120,14 @@ fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
 }
 
 fn found_or_made(kind: Kind) -> io::Result<PathBuf> {
-    let suite = if kind == Kind::Debian13 { "trixie".to_owned() } else { suite()? };
+    let suite = match kind {
+        Kind::Debian13 => "trixie".to_owned(),
+        Kind::PacemakerOf(suite) => suite.to_owned(),
+        _ => suite()?,
+    };
     let name = match kind {
         Kind::Fresh | Kind::Debian13 => "fresh",
-        Kind::Pacemaker => "pacemaker",
+        Kind::Pacemaker | Kind::PacemakerOf(_) => "pacemaker",
         Kind::Database(package) => package,
         Kind::Services => "services",
     };
@@ -147,6 +154,10 @@ fn make(kind: Kind, suite: &str, folder: &str) -> io::Result<()> {
         }
         Kind::Pacemaker => {
             run("cp", &["-a", &found_or_made(Kind::Fresh)?.to_string_lossy(), folder])?;
+            run("chroot", &[folder, "sh", "-c", PACEMAKER])
+        }
+        Kind::PacemakerOf(_) => {
+            make(Kind::Fresh, suite, folder)?;
             run("chroot", &[folder, "sh", "-c", PACEMAKER])
         }
         Kind::Services => run("cp", &["-a", &found_or_made(Kind::Fresh)?.to_string_lossy(), folder]),

@@ -79,6 +79,8 @@ fn backend(kind: &str, image: &[&str]) -> Option<Backend> {
         ("containers", []) => Backend::Containers(Kind::Fresh),
         ("containers", ["pacemaker"]) => Backend::Containers(Kind::Pacemaker),
         ("containers", ["debian13"]) => Backend::Containers(Kind::Debian13),
+        ("containers", ["debian11-pacemaker"]) => Backend::Containers(Kind::PacemakerOf("bullseye")),
+        ("containers", ["debian13-pacemaker"]) => Backend::Containers(Kind::PacemakerOf("trixie")),
         ("containers", ["postgresql"]) => Backend::Containers(Kind::Database("postgresql")),
         ("containers", ["services"]) => Backend::Containers(Kind::Services),
         ("containers", ["mariadb"]) => Backend::Containers(Kind::Database("mariadb-server")),
