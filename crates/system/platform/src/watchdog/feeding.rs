@@ -103,6 +103,11 @@ impl Watchdog {
     }
 }
 
+/// Ends well before the deadline, so that a thread that wakes a little late can still close the device.
+pub(super) fn pause_after_feeding(interval: u64, until_deadline: u64) -> u64 {
+    interval.min(until_deadline / 2)
+}
+
 struct Feeder {
     port: Box<dyn Port>,
     /// `None` while it is closed. It is armed all the same.
@@ -119,12 +124,14 @@ impl Feeder {
             // set first, so that no report is missed while this thread decides to sleep
             self.shared.is_starving.store(true, Ordering::SeqCst);
             let (now, deadline) = (boot_time(), self.shared.deadline.load(Ordering::SeqCst));
+            let mut pause = self.timing.feed;
             if now + self.timing.feed <= deadline {
                 self.shared.is_starving.store(false, Ordering::SeqCst);
                 (fed, has_warned) = (now, false);
                 if let Err(error) = self.feed() {
                     tracing::error!(error, "the watchdog cannot be fed");
                 }
+                pause = pause_after_feeding(self.timing.feed, deadline - now);
             } else if self.device.take_if(|_| now <= deadline).is_some() {
                 fed = now;
             } else if now >= fed + self.timing.feed && !std::mem::replace(&mut has_warned, true) {
@@ -138,7 +145,7 @@ impl Feeder {
                 // closing would feed it
                 return std::mem::forget(self.device);
             }
-            std::thread::park_timeout(Duration::from_millis(self.timing.feed));
+            std::thread::park_timeout(Duration::from_millis(pause));
         }
         self.disarm();
     }

@@ -47,13 +47,28 @@ fn a_file_is_fed_and_disarmed_at_an_orderly_end() {
 fn it_is_closed_while_it_starves() {
     let driver = Driver::softdog();
     let watchdog = start(&driver, 6000, None);
-    wait(|| !driver.state().is_open);
+    wait(|| {
+        // a thread that the machine has stalled past the deadline must leave it open: try again
+        let (is_late, is_open) = (boot_time() > watchdog.deadline() + 1000, driver.state().is_open);
+        if is_late && is_open {
+            watchdog.well();
+        }
+        !is_open
+    });
     let starving = driver.state();
     wait(|| boot_time() > watchdog.deadline() + 1000);
     assert!(starving.armed && driver.state() == starving);
     report_until_fed(&watchdog, &driver);
     watchdog.disarm();
     assert!(!driver.state().armed);
+}
+
+#[test]
+fn the_feeder_wakes_half_an_interval_before_the_deadline_or_earlier() {
+    for until_deadline in 500..3000 {
+        let pause = feeding::pause_after_feeding(500, until_deadline);
+        assert!((250..=500).contains(&pause) && pause + 250 <= until_deadline, "{until_deadline}: {pause}");
+    }
 }
 
 #[test]
