@@ -12,6 +12,9 @@ use test_support::report::Report;
 /// How the line begins that `.ci/run` appends to the output of `cargo test`.
 const EXIT: &str = "exit status: ";
 
+/// How many lines of each failure the summary repeats. The middle of a long log is hard to search, and may be cut.
+const QUOTED_LINES: usize = 25;
+
 /// Runs a `cargo test` and shows its output. It is a failure if it selects no test.
 pub fn run(command: Command) -> Report {
     let mut reader = Reader::default();
@@ -51,6 +54,8 @@ struct Reader {
     pending: Option<String>,
     /// The skips of this program so far.
     ignored: u64,
+    /// How many more lines belong to the last note.
+    to_quote: usize,
 }
 
 impl Reader {
@@ -92,7 +97,22 @@ impl Reader {
         }
     }
 
+    fn quote_failure(&mut self, line: &str) {
+        if let Some(test) = line.strip_prefix("---- ").and_then(|rest| rest.strip_suffix(" ----")) {
+            self.report.notes.push(format!("output of {}:", test.trim_end_matches(" stdout")));
+            self.to_quote = QUOTED_LINES;
+        } else if ["failures:", "stack backtrace:"].contains(&line) {
+            self.to_quote = 0;
+        } else if let Some(note) =
+            self.report.notes.last_mut().filter(|_| self.to_quote > 0 && !line.is_empty())
+        {
+            note.extend(["\n    ", line]);
+            self.to_quote -= 1;
+        }
+    }
+
     fn read(&mut self, line: &str) {
+        self.quote_failure(line);
         if let Some(counts) = line.strip_prefix("test result: ") {
             self.add_counts(counts);
         } else if let Some((name, outcome)) =
@@ -197,6 +217,14 @@ mod tests {
             assert_eq!(report.skipped, [("seeds/one".to_owned(), "needs git".to_owned())]);
         }
         assert_eq!(read_log(&log.path().with_extension("missing")).failed, 1);
+    }
+
+    #[test]
+    fn the_summary_repeats_why_a_test_failed() {
+        let output = "failures:\n---- one stdout ----\n\nwrong\nstack backtrace:\n 0: main\n\
+                      ---- lab::a ----\na step\nits output\n\nfailures:\n    one";
+        let expected = ["output of one:\n    wrong", "output of lab::a:\n    a step\n    its output"];
+        assert_eq!(report(output, 101).notes, expected);
     }
 
     #[test]
