@@ -106,3 +106,26 @@ fn a_member_whose_entry_is_removed_keeps_its_resources() {
         assert_eq!(super::handed_out(&world, "node2", "stop WEB node1"), 0);
     }
 }
+
+/// Rule 4.23.9.
+#[test]
+fn a_deletion_causes_a_join_round_only_if_it_selects_a_part_of_the_status() {
+    let page =
+        "<resources><primitive id='status-page' class='ocf' provider='heartbeat' type='Dummy'/></resources>";
+    for (is_mixed, xpath, rejoins) in [
+        (false, "//primitive[@id='status-page']", false),
+        (false, "//lrm_resource[@id='status-page']", true),
+        (false, "//*[@operation='start']", true),
+        (true, "//primitive[@id='status-page']", true),
+    ] {
+        let mut world = cluster(is_mixed);
+        super::change(&mut world, "node2", super::modify(page));
+        settled(&mut world, 60_000);
+        let before = world.events.len();
+        super::change(&mut world, "node2", cluster::Edit::DeleteXpath { xpath: xpath.to_owned(), all: true });
+        world.run(1000);
+        settled(&mut world, 60_000);
+        let is_join = |event: &cluster::Event| matches!(event.kind, cluster::EventKind::Joined { .. });
+        assert_eq!(world.events[before..].iter().any(|it| is_join(&it.2)), rejoins, "{xpath}");
+    }
+}

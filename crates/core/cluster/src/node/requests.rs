@@ -154,6 +154,11 @@ impl Node {
         let present = self.cx.now.local();
         let typos = if asked_here { self.cx.replica().typos(client, present) } else { Default::default() };
         let was = (!change.dry_run).then(|| self.cx.replica().configuration());
+        let replaces_states =
+            touches_node_states(&change.operation, &|path| match self.cx.has(Feature::RejoinByXpathMatch) {
+                true => self.cx.replica().selects_status(path),
+                false => ["status", "node_state", "lrm"].iter().any(|word| path.contains(word)),
+            });
         let outcome = self.cx.store.change(change, client, &origin, at, &self.cx.membership);
         let mut reply = match outcome {
             Ok((changed, _)) if change.dry_run => Reply::Xml(changed.would_be.unwrap_or_default()),
@@ -188,7 +193,7 @@ impl Node {
             }
             Err(refusal) => Reply::Refused(refusal),
         };
-        if self.cx.replica().version() != before && touches_node_states(&change.operation) {
+        if self.cx.replica().version() != before && replaces_states {
             // the part of the CIB that the cluster maintains was replaced (rule 4.23.9): a join round restores it
             self.cx.notice(Severity::Info, "node states were replaced: all members join again".to_owned());
             self.join_again();
@@ -254,19 +259,19 @@ fn ticket_change(ticket: &str, granted: Option<bool>, standby: Option<bool>, at:
 }
 
 /// Whether a client's change writes over what the cluster itself maintains.
-fn touches_node_states(operation: &Edit) -> bool {
+fn touches_node_states(operation: &Edit, selects_status: &dyn Fn(&str) -> bool) -> bool {
     let covers = |scope: &Option<String>| {
         matches!(scope.as_deref(), None | Some("cib" | "all" | "configuration" | "nodes" | "status"))
     };
     match operation {
         Edit::Replace { scope, xpath: None, .. } => covers(scope),
         Edit::Replace { xpath: Some(path), .. } | Edit::DeleteXpath { xpath: path, .. } => {
-            path.contains("status") || path.contains("node_state") || path.contains("lrm")
+            selects_status(path)
         }
         Edit::Delete { scope, .. } => scope.as_deref() == Some("status"),
         Edit::Erase => true,
-        Edit::Expecting(_, edit) => touches_node_states(edit),
-        Edit::Transaction(all) => all.iter().any(touches_node_states),
+        Edit::Expecting(_, edit) => touches_node_states(edit, selects_status),
+        Edit::Transaction(all) => all.iter().any(|edit| touches_node_states(edit, selects_status)),
         _ => false,
     }
 }

@@ -362,6 +362,16 @@ impl Replica {
         xml::xpath::select(self.shown().document(), path).is_ok_and(|found| !found.is_empty())
     }
 
+    /// Whether the XPath selects the whole CIB, its status, or a part of that.
+    #[must_use]
+    pub fn selects_status(&self, path: &str) -> bool {
+        let cib = self.shown().document();
+        let status = cib.child(cib.root(), "status");
+        let is_status = |id| Some(id) == status;
+        let overlaps = |id| id == cib.root() || is_status(id) || cib.ancestors(id).any(is_status);
+        xml::xpath::select(cib, path).is_ok_and(|found| found.into_iter().any(overlaps))
+    }
+
     /// Whether anything in the configuration has this value: the name of a node attribute is one where a rule
     /// or a constraint looks at it.
     #[must_use]
