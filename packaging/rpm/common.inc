@@ -54,7 +54,7 @@ mkdir -p %{buildroot}/usr/lib %{buildroot}/usr/libexec
 cp -a %{tree}/. %{buildroot}
 cd %{buildroot}
 cp -a lib/. usr/lib/
-rm -rf lib DEBIAN etc/apt
+rm -rf lib DEBIAN etc/apt usr/lib/python3
 [ ! -d usr/lib/pacemaker ] || mv usr/lib/pacemaker usr/libexec/
 %if %{defined is_node}
 # it depends on the distribution, and is written at the installation
@@ -90,6 +90,13 @@ find . -type d \( -path './usr/*/systole*' -o -path './usr/*/pacemaker' \) | sed
 %attr(770,hacluster,haclient) /var/log/pacemaker
 
 %post
+# without the stand-ins, zypper has removed Pacemaker by now
+if [ "$1" = 1 ] && [ ! -e /etc/sysconfig/pacemaker ] && [ -n "$(find /etc/sysconfig/pacemaker.rpmsave -cmin -60 2>/dev/null)" ]; then
+    mv /etc/sysconfig/pacemaker.rpmsave /etc/sysconfig/pacemaker
+fi
+if [ "$1" = 1 ] && [ ! -e /run/%{name}.enable ]; then
+    echo "%{name}: this node does not start at boot; 'systemctl enable %{unit}' changes that"
+fi
 [ -e /var/log/pacemaker/pacemaker.log ] || install -m 660 -o hacluster -g haclient /dev/null /var/log/pacemaker/pacemaker.log
 if [ ! -e /etc/pam.d/systole ]; then
     mkdir -p /etc/pam.d

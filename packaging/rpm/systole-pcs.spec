@@ -1,7 +1,7 @@
 %global unit pcsd.service
 Requires: (systole or systole-remote)
 Provides: pcs = 0.11.5
-Conflicts: pcs
+Conflicts: pcs, pcs-snmp
 
 %preun
 [ "$1" = 0 ] || exit 0

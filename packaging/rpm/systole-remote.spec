@@ -6,7 +6,9 @@ Requires(post): (policycoreutils-python-utils if selinux-policy-targeted)
 Recommends: (dbus or dbus-1), logrotate
 Provides: pacemaker-remote = 2.1.5, pacemaker-cli = 2.1.5, pcmk-cluster-manager = 2.1.5
 Provides: pacemaker-remote = 3.0.0, pacemaker-cli = 3.0.0, pcmk-cluster-manager = 3.0.0
-Conflicts: systole, pacemaker, pacemaker-cli, pacemaker-remote
+# for the stand-ins
+Provides: systole-manager
+Conflicts: systole, pacemaker < 1:0, pacemaker-cli < 1:0, pacemaker-remote < 1:0
 
 %preun
 [ "$1" = 0 ] || exit 0

@@ -1,5 +1,6 @@
 %global unit pacemaker.service
 %global is_node 1
+%global output_schemas /usr/share/pacemaker/api/api-result.rng /usr/share/pacemaker/crm_mon.rng
 # where there are two names, the second is SUSE's
 Requires: corosync >= 2.4, (pacemaker-libs or libpacemaker3), resource-agents, bash, (dbus or dbus-1), tar, glibc >= %{libc}
 # it creates the user hacluster, and requires the schemas where they are a package
@@ -9,13 +10,17 @@ Recommends: (fence-agents-common or fence-agents), (gnutls or libgnutls30), logr
 # pcs 0.10 and 0.11 require Pacemaker 2, and 0.12 requires 3
 Provides: pacemaker = 2.1.5, pacemaker-cli = 2.1.5, pcmk-cluster-manager = 2.1.5, pacemaker-ticket-support = 2.0
 Provides: pacemaker = 3.0.0, pacemaker-cli = 3.0.0, pcmk-cluster-manager = 3.0.0
-Conflicts: pacemaker, pacemaker-cli, pacemaker-remote
+# for the stand-ins
+Provides: systole-manager
+Conflicts: pacemaker < 1:0, pacemaker-cli < 1:0, pacemaker-remote < 1:0
 
 %triggerin -- pacemaker-schemas
-# pcs checks the tools' XML against this file, and RPM has no diversions
-result=/usr/share/pacemaker/api/api-result.rng
-[ -L $result ] || mv $result $result.pacemaker
-ln -sf /usr/share/systole/api-result.rng $result
+# pcs checks the tools' XML against these files, and RPM has no diversions
+for file in %{output_schemas}; do
+    [ -e $file ] || continue
+    [ -L $file ] || mv $file $file.pacemaker
+    ln -sf /usr/share/systole/${file##*/} $file
+done
 ln -s /usr/share/systole/schemas/*.rng /usr/share/pacemaker/ 2>/dev/null || :
 
 %triggerin -- dlm, libdlm
@@ -32,8 +37,7 @@ ln -sf /usr/bin/systole /usr/sbin/dlm_stonith
 [ ! -d /run/systemd/system ] || systemctl stop %{unit} systole-host.service systole-console.service || :
 systemctl disable --quiet systole-host.service systole-console.service || :
 /usr/share/systole/selinux-labels remove
-result=/usr/share/pacemaker/api/api-result.rng
 find /usr/share/pacemaker -lname '/usr/share/systole/*' -delete
-for file in $result /usr/sbin/dlm_stonith; do
+for file in %{output_schemas} /usr/sbin/dlm_stonith; do
     [ ! -e $file.pacemaker ] || mv $file.pacemaker $file
 done

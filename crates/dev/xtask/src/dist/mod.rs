@@ -22,7 +22,7 @@ const PACKAGES: [Package; 7] = [
         name: "systole",
         stands_in_for: None,
         summary: "high-availability cluster resource manager that replaces Pacemaker",
-        control: "Depends: corosync (>= 3), pacemaker-common (>= 2.1), pacemaker-resource-agents, dbus, libc6 (>= @LIBC@)\n\
+        control: "Depends: corosync (>= 3), pacemaker-common (>= 2.0), pacemaker-resource-agents, dbus, libc6 (>= @LIBC@)\n\
             Recommends: libgnutls30 | libgnutls30t64, resource-agents, fence-agents\n\
             Provides: pacemaker (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
             Conflicts: pacemaker (<< 1:0), pacemaker-cli-utils (<< 1:0), pacemaker-remote (<< 1:0)\n\
@@ -34,7 +34,7 @@ const PACKAGES: [Package; 7] = [
         name: "systole-remote",
         stands_in_for: None,
         summary: "daemon and tools for remote, guest and bundle nodes of Systole or Pacemaker",
-        control: "Depends: pacemaker-common (>= 2.1), pacemaker-resource-agents, libgnutls30 | libgnutls30t64, libc6 (>= @LIBC@)\n\
+        control: "Depends: pacemaker-common (>= 2.0), pacemaker-resource-agents, libgnutls30 | libgnutls30t64, libc6 (>= @LIBC@)\n\
             Recommends: resource-agents, dbus\n\
             Provides: pacemaker-remote (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
             Conflicts: systole, pacemaker (<< 1:0), pacemaker-cli-utils (<< 1:0), pacemaker-remote (<< 1:0)\n\
@@ -47,7 +47,7 @@ const PACKAGES: [Package; 7] = [
         stands_in_for: None,
         summary: "Systole's pcs command, which replaces the pcs package",
         control: "Depends: systole | systole-remote\nProvides: pcs (= 0.11.5)\n\
-            Conflicts: pcs (<< 1:0)\nReplaces: pcs (<< 1:0)\n",
+            Conflicts: pcs (<< 1:0), pcs-snmp\nReplaces: pcs (<< 1:0)\n",
         scripts: Some("packaging/debian/pcs"),
         fill: Tree::pcs,
     },
@@ -120,14 +120,15 @@ pub fn build(root: &Path, binary: &Path, folder: &Path, with_rpm: bool) -> Resul
     let (binary, with_deb) = (Binary::open(root, binary)?, !with_rpm || is_installed("dpkg-deb"));
     eprintln!("   Packaging for {} with glibc {} or newer", binary.arch.name, binary.libc);
     std::fs::create_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
-    let packages: Vec<_> = PACKAGES.iter().filter(|it| with_deb || it.stands_in_for.is_none()).collect();
+    let packages: Vec<_> = PACKAGES.iter().filter(|it| with_deb || rpm::name(it).is_some()).collect();
     let mut sums = String::new();
     for (number, package) in (1..).zip(&packages) {
         eprintln!("   Packaging {} ({number}/{})", package.name, packages.len());
         let tree = Tree::new(root, &binary)?;
         (package.fill)(&tree)?;
         let deb = with_deb.then(|| package.deb(&tree, folder));
-        let rpm = (with_rpm && package.stands_in_for.is_none()).then(|| rpm::build(package, &tree, folder));
+        let rpm =
+            rpm::name(package).filter(|_| with_rpm).map(|name| rpm::build(package, name, &tree, folder));
         for path in deb.into_iter().chain(rpm) {
             let path = path?;
             println!("{}", path.display());

@@ -5,17 +5,30 @@ use std::path::{Path, PathBuf};
 use super::run_program;
 use super::tree::{Package, Tree};
 
-pub fn build(package: &Package, tree: &Tree, folder: &Path) -> Result<PathBuf, String> {
-    let own = tree.read(&format!("packaging/rpm/{}.spec", package.name))?;
+/// `None` if the package is only for Debian.
+pub fn name(package: &Package) -> Option<&'static str> {
+    match package.name {
+        "pcs" => None,
+        "pacemaker-cli-utils" => Some("pacemaker-cli"),
+        name => Some(name),
+    }
+}
+
+pub fn build(package: &Package, name: &str, tree: &Tree, folder: &Path) -> Result<PathBuf, String> {
+    let body = match package.stands_in_for {
+        Some(_) => tree.read("packaging/rpm/stand-in.spec")?,
+        None => tree.read(&format!("packaging/rpm/{name}.spec"))? + &tree.read("packaging/rpm/common.inc")?,
+    };
     let work = tempfile::tempdir().map_err(|error| error.to_string())?;
-    let (name, version) = (package.name, package.version());
+    let version = package.version();
+    // the epoch is a tag of its own
+    let version = version.split_once(':').map_or(version.as_str(), |(_, version)| version);
     let head = format!(
         "Name: {name}\nVersion: {version}\nRelease: 1\nSummary: {}\nLicense: GPL-2.0-or-later\nAutoReqProv: no\n",
         package.summary
     );
     let spec = work.path().join("package.spec");
-    std::fs::write(&spec, head + &own + &tree.read("packaging/rpm/common.inc")?)
-        .map_err(|error| error.to_string())?;
+    std::fs::write(&spec, head + &body).map_err(|error| error.to_string())?;
     let file = format!("{name}-{version}-1.{}.rpm", tree.binary.arch.name);
     let out = std::path::absolute(folder).map_err(|error| error.to_string())?;
     let macros = [

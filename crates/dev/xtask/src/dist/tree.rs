@@ -52,7 +52,7 @@ const DOCUMENTS: [&str; 9] = [
 const PAM: &str = "etc/pam.d/systole";
 
 /// Schemas that older releases of `pacemaker-common` lack; they are linked at installation where they are missing.
-const SCHEMAS: [&str; 2] = ["pacemaker-3.10.rng", "pacemaker-4.0.rng"];
+const SCHEMAS: [&str; 6] = ["3.6", "3.7", "3.8", "3.9", "3.10", "4.0"];
 
 impl Tree {
     pub fn new(root: &Path, binary: &Binary) -> Result<Tree, String> {
@@ -245,8 +245,9 @@ impl Tree {
     fn schemas(&self) -> Result<(), String> {
         let schemas = tempfile::tempdir().map_err(|error| error.to_string())?;
         self.binary.run(&["install-schemas", &schemas.path().to_string_lossy()])?;
-        for name in SCHEMAS {
-            self.copy(&schemas.path().join(name), &format!("usr/share/systole/schemas/{name}"), 0o644)?;
+        self.write("usr/share/systole/crm_mon.rng", &self.read("packaging/crm_mon.rng")?, 0o644)?;
+        for name in SCHEMAS.map(|version| format!("pacemaker-{version}.rng")) {
+            self.copy(&schemas.path().join(&name), &format!("usr/share/systole/schemas/{name}"), 0o644)?;
         }
         self.copy(&schemas.path().join("api/api-result.rng"), "usr/share/systole/api-result.rng", 0o644)
     }
@@ -276,6 +277,8 @@ impl Tree {
         self.link("../bin/systole", &format!("{SBIN}/pcs"))?;
         self.write("lib/systemd/system/pcsd.service", &self.read("packaging/pcsd.service")?, 0o644)?;
         self.pin("systole-pcs", "pcs")?;
+        let plugin = "usr/lib/python3/dist-packages/sos/report/plugins/systole_pcs.py";
+        self.write(plugin, &self.read("packaging/monitoring/sos_plugin.py")?, 0o644)?;
         self.manual(&["pcs".to_owned()])
     }
 
@@ -318,9 +321,11 @@ impl Package {
         let version = self.version();
         let version = version.split_once(':').map_or(version.as_str(), |(_, version)| version);
         let file = folder.join(format!("{}_{version}_{}.deb", self.name, architecture));
+        // Debian 11 has glibc 2.31, and its dpkg lacks zstd
+        let compression = if tree.binary.libc.as_str() <= "2.31" { "-Zgzip" } else { "-Zzstd" };
         let (tree, target) =
             (tree.path().to_string_lossy().into_owned(), file.to_string_lossy().into_owned());
-        run_program("dpkg-deb", &["--root-owner-group", "-Zzstd", "--build", &tree, &target])?;
+        run_program("dpkg-deb", &["--root-owner-group", compression, "--build", &tree, &target])?;
         Ok(file)
     }
 }
