@@ -78,8 +78,8 @@ pub use protocol::{Feature, Levels, MessageError, PROTOCOL};
 pub use replica::PlanInput;
 pub use request::{
     AttributeAction, AttributeUpdate, AttributeValue, CibChange, CibQuery, Client, Edit, FenceRequest,
-    NodeStatus, PeerStatus, PendingOperation, Phase, Refusal, RefusalCode, Reply, Request, RequestId,
-    RunningOperation, TransitionStatus,
+    NodeStatus, PeerStatus, PendingOperation, Phase, ProblemSubject, Refusal, RefusalCode, Reply, Request,
+    RequestId, RunningOperation, TransitionStatus,
 };
 pub use sight::Sight;
 pub use time::Now;

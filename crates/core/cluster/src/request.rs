@@ -345,6 +345,19 @@ impl FenceRequest {
     }
 }
 
+/// What a problem in a [`NodeStatus`] is about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProblemSubject {
+    /// The problem, as in `problems`.
+    pub text: String,
+    /// The node that it is about.
+    pub node: String,
+    /// The resources that fail there, or may still run there.
+    pub resources: Vec<String>,
+    /// Those of them that would be one copy too many, because they were started elsewhere.
+    pub second_copies: Vec<String>,
+}
+
 /// The answer to a request.
 #[allow(clippy::large_enum_variant, reason = "a handful are alive at a time")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -428,6 +441,8 @@ pub struct NodeStatus {
     pub recurring: usize,
     /// What goes wrong in the cluster all the time, a sentence each.
     pub problems: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub problem_subjects: Vec<ProblemSubject>,
     /// Operations that the interlock refuses.
     #[serde(default)]
     pub refusals: Vec<crate::Unproven>,

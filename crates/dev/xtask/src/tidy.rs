@@ -42,6 +42,7 @@ const PURE: [(&str, &[&str]); 16] = [
         "view",
         &[
             "api",
+            "change",
             "quorum",
             "xml",
             "cib",

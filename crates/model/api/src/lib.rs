@@ -295,6 +295,9 @@ pub struct Status {
     /// Active problems of this daemon: a damaged configuration file that was replaced, a full disk, …
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
+    /// What the problems of resources are about. Absent before 0.5.0.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub problem_subjects: Vec<ProblemSubject>,
     /// Operations that the interlock refuses until it has a proof. They are among the problems too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refusals: Vec<InterlockRefusal>,
@@ -362,6 +365,20 @@ pub struct Wait {
     pub deadline: Option<i64>,
     /// Each of them is enough.
     pub remedies: Vec<Remedy>,
+}
+
+/// What a problem of a daemon is about.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ProblemSubject {
+    /// The problem, as in `problems`.
+    pub text: String,
+    /// The node that it is about.
+    pub node: String,
+    /// The resources that fail there, or may still run there.
+    pub resources: Vec<String>,
+    /// Those of them that would be one copy too many, because they were started elsewhere.
+    pub second_copies: Vec<String>,
 }
 
 /// One way to end a wait.

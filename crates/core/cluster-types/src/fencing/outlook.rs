@@ -33,8 +33,9 @@ pub fn outlook(devices: &Devices, nodes: &[String], watchdog: bool) -> Vec<NodeO
 
 /// What an administrator must be told when the cluster starts without working fencing: nothing if all of
 /// these nodes can be fenced. `starts`: hosts have a watchdog, so that resources are started without a device.
+/// `test`: the command that tests the fencing of a node.
 #[must_use]
-pub fn gaps(devices: &Devices, nodes: &[String], watchdog: bool, starts: bool) -> Vec<String> {
+pub fn gaps(devices: &Devices, nodes: &[String], watchdog: bool, starts: bool, test: &str) -> Vec<String> {
     if devices.devices.is_empty() && !watchdog {
         let result = if starts {
             "a lost node's resources cannot be recovered unless fencing-watchdog-timeout enables watchdog fencing"
@@ -43,7 +44,7 @@ pub fn gaps(devices: &Devices, nodes: &[String], watchdog: bool, starts: bool) -
         };
         return vec![format!(
             "fencing is enabled, and no fence device is configured: {result}. Configure one ('pcs stonith \
-             create') for every node, then test it ('systole fence test NODE')"
+             create') for every node, then test it ('{test}')"
         )];
     }
     let all = outlook(devices, nodes, watchdog);
@@ -172,10 +173,10 @@ mod tests {
 
     #[test]
     fn what_is_missing_is_said_precisely() {
-        let told = |devices: &Devices, watchdog| gaps(devices, &nodes(), watchdog, false).join(" | ");
+        let told = |devices: &Devices, watchdog| gaps(devices, &nodes(), watchdog, false, "test").join(" | ");
         assert!(told(&read("", "<constraints/>"), false).contains("no fence device is configured"));
         assert!(told(&read("", "<constraints/>"), false).contains("no resource is started"));
-        let with_watchdog = gaps(&read("", "<constraints/>"), &nodes(), false, true).join(" | ");
+        let with_watchdog = gaps(&read("", "<constraints/>"), &nodes(), false, true, "test").join(" | ");
         assert!(with_watchdog.contains("a lost node's resources cannot be recovered"), "{with_watchdog}");
         assert_eq!(told(&read("", "<constraints/>"), true), "");
         let one = told(&read(&device("a", "n1"), "<constraints/>"), false);

@@ -151,10 +151,16 @@ impl Repeats {
     }
 
     /// What is repeated all the time, in words. `name`: of a node.
-    pub fn problems(&self, now: u64, name: impl Fn(&InFlightKey) -> String) -> Vec<String> {
+    pub fn problems(&self, now: u64, name: impl Fn(&InFlightKey) -> String) -> Vec<crate::ProblemSubject> {
         let current = |repeat: &Repeat| repeat.told && repeat.is_in_a_row(now);
         let known = self.known.iter().filter(|(_, repeat)| current(repeat));
-        known.map(|(key, repeat)| in_words(key, repeat, &name(key))).collect()
+        let problems = known.map(|(key, repeat)| crate::ProblemSubject {
+            text: in_words(key, repeat, &name(key)),
+            node: name(key),
+            resources: vec![key.resource.clone()],
+            second_copies: Vec::new(),
+        });
+        problems.collect()
     }
 }
 

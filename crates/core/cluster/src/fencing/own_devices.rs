@@ -155,7 +155,13 @@ impl OwnDevices {
         let mut warnings = self.all.warnings().to_vec();
         if options.fencing_enabled {
             let watchdog = options.fencing_watchdog_timeout != 0;
-            warnings.extend(outlook::gaps(&self.all, &nodes(), watchdog, options.have_watchdog));
+            warnings.extend(outlook::gaps(
+                &self.all,
+                &nodes(),
+                watchdog,
+                options.have_watchdog,
+                "systole fence test NODE",
+            ));
         }
         let known = std::mem::replace(&mut self.warnings, warnings.clone());
         warnings.retain(|text| !known.contains(text));

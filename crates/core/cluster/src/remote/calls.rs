@@ -405,6 +405,7 @@ pub fn status(name: String, membership: &Document, history: Option<&Document>) -
         recurring: 0,
         failover: None,
         problems: Vec::new(),
+        problem_subjects: Vec::new(),
         refusals: Vec::new(),
         waits: Vec::new(),
         fencing_loops: Vec::new(),

@@ -50,10 +50,12 @@ impl Status {
                 .map(|protocol| incompatibility(&[&cx.known_name(id)], protocol)),
             feature_set: cx.members().get(id).map(Member::feature_set).map(str::to_owned),
         });
-        let mut problems = dc.repeats().problems(cx.now.monotonic, |key| cx.name_of_any(&key.node));
+        let repeats = dc.repeats().problems(cx.now.monotonic, |key| cx.name_of_any(&key.node));
+        let survivors = problems_of_survivors(fencing, admission, cx);
+        let mut problems = Vec::from_iter(repeats.iter().map(|it| it.text.clone()));
         let waits = self.waits(dc, fencing, cx);
         problems.extend(admission.refusals().iter().map(|it| it.with_advice(&waits)));
-        problems.extend(problems_of_survivors(fencing, admission, cx));
+        problems.extend(survivors.iter().map(|it| it.text.clone()));
         problems.extend(problems_of_nodes(dc, cx));
         problems.extend(
             cx.members().ids().filter_map(|id| fencing.early().refutation(id, fencing.devices(), cx)),
@@ -83,6 +85,7 @@ impl Status {
             running: execution.executor().running(cx.now),
             recurring: execution.executor().recurring(),
             problems,
+            problem_subjects: [repeats, survivors].concat(),
             waits,
             refusals: admission.refusals().to_vec(),
         }

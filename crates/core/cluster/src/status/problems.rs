@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::dc::{Coordinator, Dc};
 use crate::fencing::Fencing;
 use crate::history::ResourceHistory;
-use crate::{AnyNode, Body, Feature, Remedy};
+use crate::{AnyNode, Body, Feature, ProblemSubject, Remedy};
 
 /// What the other nodes were told, in the order of [`PROBLEMS`].
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -52,7 +52,11 @@ pub(super) fn problems_of_nodes(dc: &Dc, cx: &Context) -> Vec<String> {
 }
 
 /// For `status`: what may still run on the targets of false fencings, and what of that runs elsewhere too.
-pub(super) fn problems_of_survivors(fencing: &Fencing, admission: &Admission, cx: &Context) -> Vec<String> {
+pub(super) fn problems_of_survivors(
+    fencing: &Fencing,
+    admission: &Admission,
+    cx: &Context,
+) -> Vec<ProblemSubject> {
     let mut problems = Vec::new();
     for peer in cx.config().peers.iter().filter(|peer| fencing.false_fencing(&peer.name, cx).is_some()) {
         let (node, remaining) = (&peer.name, admission.remaining_services(peer.id, cx));
@@ -62,21 +66,24 @@ pub(super) fn problems_of_survivors(fencing: &Fencing, admission: &Admission, cx
                 cx.history().histories_of(resource).filter(is_active).map(|(it, _)| cx.name_of_any(it)),
             )
         };
-        let describe = |resource: &&str| {
-            let limit = cx.limits().resources.get(*resource).and_then(|it| it.copies);
-            let others = elsewhere(resource);
-            match limit.is_some_and(|limit| others.len() >= limit) {
-                true => format!("{resource} (it may run twice: also on {})", others.join(", ")),
-                false => (*resource).to_owned(),
-            }
+        let is_doubled = |resource: &str| {
+            let limit = cx.limits().resources.get(resource).and_then(|it| it.copies);
+            limit.is_some_and(|limit| elsewhere(resource).len() >= limit)
         };
-        if !remaining.is_empty() {
-            problems.push(format!(
-                    "{node} kept running after it was reported as fenced, and may still run {}. Start the cluster there, or \
-                     switch it off and run '{}'",
-                    Vec::from_iter(remaining.iter().map(describe)).join(", "),
-                    Remedy::Confirm(node.clone()).command()
-                ));
+        let describe = |resource: &String| match is_doubled(resource) {
+            true => format!("{resource} (it may run twice: also on {})", elsewhere(resource).join(", ")),
+            false => resource.clone(),
+        };
+        let resources = Vec::from_iter(remaining.iter().map(|it| (*it).to_owned()));
+        if !resources.is_empty() {
+            let text = format!(
+                "{node} kept running after it was reported as fenced, and may still run {}. Start the cluster there, or \
+                 switch it off and run '{}'",
+                Vec::from_iter(resources.iter().map(describe)).join(", "),
+                Remedy::Confirm(node.clone()).command()
+            );
+            let second_copies = resources.iter().filter(|it| is_doubled(it)).cloned().collect();
+            problems.push(ProblemSubject { text, node: node.to_string(), resources, second_copies });
         }
     }
     problems

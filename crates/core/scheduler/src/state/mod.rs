@@ -21,7 +21,7 @@ mod watch;
 
 pub use bundle::MOST_REPLICAS;
 pub use clone::{child_id, is_universal};
-pub use copies::{ExtraCopies, extra_copies};
+pub use copies::{ExtraCopies, all_extra_copies, extra_copies};
 pub use definition::{Definition, Operations};
 pub use failcount::{Count, FailCount, fail_count};
 pub use history::{

@@ -65,7 +65,7 @@ impl<'a> Overview<'a> {
                 "every fence device is disabled: the resources of a lost node cannot be recovered".to_owned(),
             ];
         }
-        gaps(&self.fences.devices, &self.nodes, self.watchdog, self.has_watchdog)
+        gaps(&self.fences.devices, &self.nodes, self.watchdog, self.has_watchdog, "systole fence test NODE")
     }
 
     /// What is wrong with single devices.

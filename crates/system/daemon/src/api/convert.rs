@@ -149,6 +149,7 @@ pub(super) fn status(status: NodeStatus, frame: Frame) -> api::Status {
         last_event: frame.last_event,
         plans: frame.plans,
         problems: frame.problems.into_iter().chain(status.problems).collect(),
+        problem_subjects: status.problem_subjects.into_iter().map(problem_subject).collect(),
         refusals: status.refusals.iter().map(|it| interlock_refusal(it, &status.waits)).collect(),
         waiting: status.waits.iter().map(wait).collect(),
         fencing_loops: status.fencing_loops.iter().map(fencing_loop).collect(),
@@ -181,6 +182,11 @@ fn wait(it: &cluster::Wait) -> api::Wait {
             .map(|it| api::Remedy { text: it.to_string(), command: it.command() })
             .collect(),
     }
+}
+
+fn problem_subject(it: cluster::ProblemSubject) -> api::ProblemSubject {
+    let cluster::ProblemSubject { text, node, resources, second_copies } = it;
+    api::ProblemSubject { text, node, resources, second_copies }
 }
 
 fn interlock_refusal(report: &cluster::Unproven, waits: &[cluster::Wait]) -> api::InterlockRefusal {
