@@ -106,6 +106,9 @@ pub struct Restored {
     /// Set if an earlier run has left the watchdog armed: its last [`crate::Node::watchdog_duty`].
     #[serde(default)]
     pub watchdog: Option<WatchdogDuty>,
+    /// For the events of all members.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub start: Option<crate::event::Start>,
 }
 
 /// Whether a host needs quorum to feed its watchdog: it does if both fields are set. This lasts as long as the watchdog is armed,

@@ -5,6 +5,7 @@ use scheduler::limits::Limits;
 use serde::{Deserialize, Serialize};
 
 use crate::alerts::Occasion;
+use crate::event::{Subject, Topic};
 use crate::history::History;
 use crate::members::{Hosts, Members, Membership};
 use crate::output::Outputs;
@@ -103,6 +104,17 @@ impl Context {
 
     pub fn notice(&mut self, severity: Severity, text: String) -> EventId {
         self.output.notice(severity, text, self.now)
+    }
+
+    /// A notice that programs read too.
+    pub fn notice_about(
+        &mut self,
+        topic: Topic,
+        subject: Subject,
+        severity: Severity,
+        text: String,
+    ) -> EventId {
+        self.event(EventKind::Notice { severity, text, topic: Some(topic), subject }, None, Vec::new())
     }
 
     pub fn alert(&mut self, occasion: &Occasion<'_>) {

@@ -3,9 +3,12 @@
 //! Every node emits the events of what it sees; events that all nodes see in total order are emitted by
 //! all of them. Ids are local to a node's run. Texts for people are made elsewhere from these.
 
+mod facts;
+
 use serde::{Deserialize, Serialize};
 
 use crate::fencing::FenceRecord;
+pub use facts::*;
 
 /// Number of an event within one run of a node, ascending from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -48,12 +51,17 @@ impl std::fmt::Display for Asker {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "what", rename_all = "snake_case")]
 pub enum EventKind {
+    /// The first event of a daemon.
+    Started(Start),
     /// A new membership view; names, ascending by node id.
     View {
         members: Vec<String>,
         came: Vec<String>,
         lost: Vec<String>,
         quorate: bool,
+        /// One for each of `lost`.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        ends: Vec<MemberEnd>,
     },
     /// A join round ended: all members agree on DC and CIB.
     Joined {
@@ -61,6 +69,15 @@ pub enum EventKind {
         members: Vec<String>,
         cib_version: String,
         cib_from: String,
+        /// Of the members whose daemons join for the first time.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        starts: Vec<MemberStart>,
+        /// `None` if there are too many.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        running: Option<Vec<Running>>,
+        /// `maintenance-mode`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        maintenance: Option<bool>,
     },
     /// This node was refused by the cluster.
     JoinRefused {
@@ -70,6 +87,12 @@ pub enum EventKind {
     CibChanged {
         version: String,
         configuration: bool,
+        /// The resources, constraints, nodes and other sections that have changed; `None` if there are too many.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        touched: Option<Vec<String>>,
+        /// `maintenance-mode` after a change of the configuration.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        maintenance: Option<bool>,
         #[serde(flatten)]
         asker: Asker,
     },
@@ -84,6 +107,9 @@ pub enum EventKind {
         name: String,
         node: String,
         value: Option<String>,
+        /// The scheduler may read it.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        decisive: bool,
         #[serde(flatten)]
         asker: Option<Asker>,
     },
@@ -92,6 +118,10 @@ pub enum EventKind {
         transition: u64,
         actions: usize,
         summary: Vec<String>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        changes: Option<Vec<PlannedChange>>,
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        triggers: Vec<Cause>,
     },
     /// A planned action was handed out.
     ActionStarted {
@@ -125,6 +155,12 @@ pub enum EventKind {
         /// Milliseconds since the event that `fast-detection` saw.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         detected_after: Option<u64>,
+        /// The timeout that it has exceeded, in milliseconds.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        timeout: Option<u64>,
+        /// The interlock has kept the agent from running.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        refused: bool,
     },
     /// A transition ended: everything done, or stopped early.
     TransitionDone {
@@ -155,6 +191,8 @@ pub enum EventKind {
         text: String,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         topic: Option<Topic>,
+        #[serde(flatten)]
+        subject: Subject,
     },
     /// This node ends.
     Ended {
@@ -164,12 +202,22 @@ pub enum EventKind {
 
 /// Marks the notices that programs look for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(rename_all = "snake_case")]
 pub enum Topic {
     /// The timeline of a finished failover.
     Failover,
     /// What an agent was waiting for at its timeout, or the last log lines of a failed unit.
     Evidence,
+    /// No packets arrive from a member.
+    Silence,
+    SecondCopy,
+    /// Gained or lost while the members stay the same.
+    Quorum,
+    NoQuorum,
+    /// Of a remote node.
+    Connected,
+    Disconnected,
+    ConnectionLost,
 }
 
 /// How bad a notice is.

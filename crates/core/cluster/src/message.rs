@@ -180,6 +180,8 @@ pub enum Body {
     PastEvents {
         events: String,
     },
+    /// From level 5 on. The daemons exchange these; they change no node's state.
+    StoredEvents(StoredEvents),
     /// From level 3 on: what `fast-detection` watches of a resource.
     Watching {
         node: AnyNode,
@@ -247,6 +249,21 @@ pub struct Asked {
     pub at: i64,
 }
 
+/// One daemon fetches the stored events of another.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum StoredEvents {
+    Ask {
+        to: NodeId,
+        id: u64,
+    },
+    /// `packed`: lines of JSON, compressed with zlib, in Base64.
+    Answer {
+        to: NodeId,
+        id: u64,
+        packed: String,
+    },
+}
+
 /// The plan to which work belongs, for everybody's journal.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PlanNotice {
@@ -258,6 +275,11 @@ pub struct PlanNotice {
     pub summary: Vec<String>,
     /// What led to it.
     pub because: Vec<String>,
+    /// In the first message: the two as data.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub changes: Option<Vec<crate::event::PlannedChange>>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub triggers: Vec<crate::event::Cause>,
     /// Epoch seconds of the hand-out: the `last-rc-change` of pending entries.
     pub at: i64,
 }

@@ -101,6 +101,8 @@ pub enum Feature {
     RevocationUntilDeparture,
     /// [`crate::checks::Action::Service`].
     ServiceChecks,
+    /// [`Body::StoredEvents`].
+    StoredEvents,
     /// A change by XPath causes a join round if it selects a part of the status, whatever words it contains.
     RejoinByXpathMatch,
     /// Only changes by clients count as changes with quorum, and a blank configuration never wins a join round.
@@ -145,6 +147,7 @@ impl Feature {
             // 0.5.0
             RevocationUntilDeparture
             | ServiceChecks
+            | StoredEvents
             | RejoinByXpathMatch
             | OwnWritesDoNotWin
             | FalseFencingIsNoProof

@@ -55,7 +55,8 @@ fn parts(kind: &EventKind) -> Option<Vec<Part<'_>>> {
         }
         EventKind::ShutdownRequested { node, .. } => vec![Part::State(Some(node))],
         EventKind::Planned { .. } | EventKind::TransitionDone { .. } | EventKind::Settled => Vec::new(),
-        EventKind::Requested { .. }
+        EventKind::Started(_)
+        | EventKind::Requested { .. }
         | EventKind::JoinRefused { .. }
         | EventKind::FenceHistoryChanged { .. }
         | EventKind::Interlock(_)
@@ -64,11 +65,18 @@ fn parts(kind: &EventKind) -> Option<Vec<Part<'_>>> {
     })
 }
 
-/// The event without what it says in free words, and without who asked.
+/// The event without what it says in free words or of other parts of the CIB, and without who asked.
 fn without_words(kind: &EventKind) -> EventKind {
     let mut kind = kind.clone();
     match &mut kind {
-        EventKind::Planned { summary, .. } => summary.clear(),
+        EventKind::Planned { summary, changes, triggers, .. } => {
+            (*summary, *changes, *triggers) = Default::default()
+        }
+        EventKind::View { ends, .. } => ends.clear(),
+        EventKind::Joined { starts, running, maintenance, .. } => {
+            (*starts, *running, *maintenance) = Default::default()
+        }
+        EventKind::CibChanged { touched, maintenance, .. } => (*touched, *maintenance) = (None, None),
         EventKind::AttributeChanged { asker, .. } | EventKind::ShutdownRequested { asker, .. } => {
             *asker = None
         }

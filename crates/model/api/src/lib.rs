@@ -10,6 +10,7 @@ mod change;
 mod checks;
 mod failover;
 mod legacy;
+mod records;
 mod secret;
 mod session;
 mod shell;
@@ -25,6 +26,7 @@ pub use checks::{
     Listener, ResourceChecks, StatusQuery, TrialResult,
 };
 pub use failover::{Failover, LossForecast, Recovery, Silence};
+pub use records::{ClusterEvents, MissingRecord};
 pub use secret::{
     MASKED, STASHED, SecretValues, is_masked, mask_urls, sounds_secret, stands_for, url_passwords,
 };

@@ -148,6 +148,19 @@ impl Client {
         Ok((events::merge_events(stored, recent), last))
     }
 
+    /// The stored events of all nodes that answer. If this node cannot or may not ask them, [`Client::past_events`].
+    pub fn cluster_events(mut self) -> Result<api::ClusterEvents> {
+        let reason = match self.get("/events/cluster", &[]) {
+            Err(Error::Refused(problem)) if problem.code == "no-such-object" => {
+                "the daemon on this node is of a release before 0.5.0".to_owned()
+            }
+            Err(Error::Refused(problem)) => problem.message,
+            answer => return answer,
+        };
+        let missing = vec![api::MissingRecord { node: "other nodes".to_owned(), reason }];
+        Ok(api::ClusterEvents { events: self.past_events()?.0, missing })
+    }
+
     /// The saved input of a plan, such as `pe-input-7.bz2`, as XML text.
     pub fn plan_input(&mut self, file: &str) -> Result<String> {
         let mut path = "/plans/".to_owned();

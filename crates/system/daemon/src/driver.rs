@@ -29,15 +29,25 @@ const COMPLAIN_AGAIN: Duration = Duration::from_secs(60);
 #[derive(Debug)]
 pub(crate) enum Command {
     /// A client's request.
-    Request { client: Client, request: Request, reply: oneshot::Sender<Reply> },
+    Request {
+        client: Client,
+        request: Request,
+        reply: oneshot::Sender<Reply>,
+    },
     /// The host's wish to shut down (SIGTERM).
-    Shutdown { escalate: bool },
+    Shutdown {
+        escalate: bool,
+    },
     /// The supervisor's question whether this thread still works.
     Ping(oneshot::Sender<()>),
     /// Its question what a restart would interrupt. If nothing, and it `ends`, the node makes room for its successor.
-    HandOver { ends: bool, reply: oneshot::Sender<Option<String>> },
+    HandOver {
+        ends: bool,
+        reply: oneshot::Sender<Option<String>>,
+    },
     /// A JSON list of stored events, for nodes that have returned.
     ShareEvents(String),
+    StoredEvents(crate::event_log::exchange::Step),
 }
 
 /// Work for the storage thread.
@@ -87,6 +97,7 @@ pub(crate) struct Driver {
     pub handover: Option<(bool, oneshot::Sender<Option<String>>)>,
     /// Takes the events that other nodes share.
     pub past_events: crate::event_log::Inbox,
+    pub exchange: crate::event_log::exchange::Exchange,
     pub start: Instant,
     pub waiting: BTreeMap<RequestId, oneshot::Sender<Reply>>,
     pub next_request: u64,
@@ -200,6 +211,10 @@ impl Driver {
                     self.past_events.offer(events);
                     None
                 }
+                Ok(Message { body: cluster::Body::StoredEvents(content), .. }) => {
+                    self.exchange.receive(from, content);
+                    None
+                }
                 Ok(message) if message.from == from => {
                     self.wire.keep(payload);
                     Some(Input::Message(message))
@@ -275,6 +290,12 @@ impl Driver {
                 self.node.share_events(events, &mut outbox);
                 // the node can go on if this message is lost
                 outbox.into_iter().for_each(|output| _ = self.perform(output, false));
+                None
+            }
+            Command::StoredEvents(step) => {
+                let message = self.exchange.take(step, &self.node)?;
+                // the asking node reports a missing answer
+                let _ = self.broadcast(message);
                 None
             }
             Command::HandOver { ends, reply } => {

@@ -3,7 +3,10 @@
 //! A file starts with a line that names its format; every other line is an [`Event`] as JSON. After a loss of power the
 //! last lines may be missing or cut. The other nodes have them, and send them when this one returns.
 
+pub(crate) mod exchange;
 pub mod gaps;
+mod life;
+mod quota;
 mod writer;
 
 use std::fs::{self, File};
@@ -13,6 +16,8 @@ use std::path::Path;
 
 use api::Event;
 
+pub(crate) use self::life::{end_of, start};
+pub(crate) use self::quota::Quota;
 pub(crate) use self::writer::{Inbox, Writer};
 
 const CURRENT: &str = "events.jsonl";
@@ -42,6 +47,11 @@ fn append(state: &Path, events: &[Event]) -> io::Result<()> {
     if events.iter().any(|it| it.severity >= api::Severity::Warning) { file.sync_data() } else { Ok(()) }
 }
 
+/// The events before a sign of life must be on the disk, or their loss would look like a quiet time.
+fn sync(state: &Path) -> io::Result<()> {
+    File::open(state.join(CURRENT))?.sync_data()
+}
+
 fn takes_more(mut file: File) -> bool {
     let mut mark = [0; FORMAT.len()];
     let is_known = file.read_exact(&mut mark).is_ok() && mark == FORMAT.as_bytes();
@@ -56,13 +66,20 @@ pub fn read(state: &Path) -> Vec<Event> {
 }
 
 fn read_as_written(state: &Path) -> Vec<Event> {
-    let mut events = Vec::new();
+    parse(&lines(state))
+}
+
+fn lines(state: &Path) -> Vec<u8> {
+    let mut lines = Vec::new();
     for name in [PREVIOUS, CURRENT] {
         let bytes = fs::read(state.join(name)).unwrap_or_default();
-        let lines = bytes.strip_prefix(FORMAT.as_bytes()).unwrap_or_default().split(|byte| *byte == b'\n');
-        events.extend(lines.filter_map(|line| serde_json::from_slice::<Event>(line).ok()));
+        lines.extend_from_slice(bytes.strip_prefix(FORMAT.as_bytes()).unwrap_or_default());
     }
-    events
+    lines
+}
+
+fn parse(lines: &[u8]) -> Vec<Event> {
+    lines.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect()
 }
 
 #[cfg(test)]

@@ -5,10 +5,12 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::SystemTime;
 
 use api::{Event, PlanTimes, Severity};
-use cluster::event::Topic;
+use cluster::event::{DaemonEnd, Start, Topic};
 use cluster::{Asker, EventKind, Sight};
 use tokio::sync::{Notify, watch};
 use view::plain::plain;
+
+use crate::event_log::Quota;
 
 /// Entries that are kept for late readers.
 const KEPT: usize = 10_000;
@@ -61,6 +63,11 @@ enum Content {
         from: String,
         count: usize,
     },
+    /// The last entry of a daemon.
+    Stopped {
+        code: i32,
+        reason: String,
+    },
     PlanInput {
         transition: u64,
         file: String,
@@ -93,6 +100,7 @@ impl Content {
     fn message(&self) -> String {
         let text = match self {
             Content::Text(text) => text.clone(),
+            Content::Stopped { code, reason } => format!("the daemon stops with exit code {code}: {reason}"),
             Content::Received { from, count } => format!("missed events received from {from}: {count}"),
             Content::PlanInput { transition, file } => {
                 format!("the input of transition {transition} is {file}")
@@ -107,6 +115,12 @@ impl Content {
         if let Content::PlanInput { transition, file } = self {
             return [("transition".to_owned(), transition.to_string()), ("file".to_owned(), file.clone())]
                 .into();
+        }
+        if let Content::Stopped { code, reason } = self {
+            let (end, reason) = (crate::event_log::end_of(*code), api::mask_urls(reason));
+            return fields(
+                &serde_json::json!({ "what": "stopped", "exit_code": code, "end": end, "reason": reason }),
+            );
         }
         if let Content::Received { .. } = self {
             return [("what".to_owned(), "events_received".to_owned())].into();
@@ -131,16 +145,15 @@ fn shorten_last_plan(entries: &mut VecDeque<Arc<Entry>>) {
 }
 
 impl Entry {
-    /// Successful probes and monitors, and attributes that agents set, are too many to store.
+    /// Successful monitors, and attributes that the scheduler does not read, are too many to store.
     fn is_notable(&self) -> bool {
         let Content::Event { kind, .. } = &self.content else { return true };
         match kind {
             EventKind::ActionStarted { operation, .. } => operation != "monitor",
-            EventKind::OperationDone { action, interval, exit_code, failed, .. } => {
-                // a probe that finds something
-                *failed || action != "monitor" || (*interval == 0 && *exit_code != 7)
+            EventKind::OperationDone { action, interval, failed, .. } => {
+                *failed || action != "monitor" || *interval == 0
             }
-            EventKind::AttributeChanged { .. } => false,
+            EventKind::AttributeChanged { decisive, .. } => *decisive,
             _ => self.severity > Severity::Debug,
         }
     }
@@ -240,6 +253,15 @@ impl Journal {
         self.add(severity, severity, "daemon", Content::Text(message.into()), now_ms());
     }
 
+    pub(crate) fn stopped(&self, code: i32, reason: String) {
+        let severity = if crate::event_log::end_of(code) == DaemonEnd::Failed {
+            Severity::Error
+        } else {
+            Severity::Notice
+        };
+        self.add(severity, severity, "daemon", Content::Stopped { code, reason }, now_ms());
+    }
+
     pub(crate) fn name(&self) -> &str {
         &self.node
     }
@@ -268,12 +290,16 @@ impl Journal {
     }
 
     /// The events after a number that are worth storing, and the number of the last entry that was looked at.
-    pub(crate) fn notable_after(&self, mut last: u64) -> (Vec<Event>, u64) {
+    pub(crate) fn notable_after(&self, mut last: u64, quota: &mut Quota) -> (Vec<Event>, u64) {
         let (mut events, newest) = (Vec::new(), self.newest());
         while last < newest {
             for entry in self.after(last) {
                 last = entry.sequence;
-                events.extend(entry.is_notable().then(|| entry.event(&self.node, &entry.content)));
+                let is_stored = match &entry.content {
+                    Content::Event { kind, .. } => entry.is_notable() && quota.admits(kind),
+                    _ => true,
+                };
+                events.extend(is_stored.then(|| entry.event(&self.node, &entry.content)));
             }
         }
         (events, last)
@@ -338,7 +364,7 @@ impl Journal {
     }
 }
 
-fn now_ms() -> u64 {
+pub(crate) fn now_ms() -> u64 {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
 }
@@ -375,13 +401,13 @@ fn class(kind: &EventKind) -> (Severity, &'static str) {
             };
             (severity, "notice")
         }
-        EventKind::Ended { .. } => (Notice, "daemon"),
+        EventKind::Started(_) | EventKind::Ended { .. } => (Notice, "daemon"),
     }
 }
 
 fn words(kind: &EventKind) -> String {
     match kind {
-        EventKind::View { members, came, lost, quorate } => {
+        EventKind::View { members, came, lost, quorate, .. } => {
             let mut text = format!("members: {}", list(members));
             if !came.is_empty() {
                 text.push_str(&format!("; joined: {}", list(came)));
@@ -392,25 +418,26 @@ fn words(kind: &EventKind) -> String {
             text.push_str(if *quorate { "; quorum" } else { "; NO quorum" });
             text
         }
-        EventKind::Joined { dc, members, cib_version, cib_from } => {
+        EventKind::Joined { dc, members, cib_version, cib_from, .. } => {
             format!(
                 "join of {} complete: DC is {dc}, configuration {cib_version} from {cib_from}",
                 list(members)
             )
         }
+        EventKind::Started(start) => started(start),
         EventKind::JoinRefused { reason } => format!("refused by the cluster: {reason}"),
-        EventKind::CibChanged { version, configuration, asker } => {
+        EventKind::CibChanged { version, configuration, asker, .. } => {
             let what = if *configuration { "configuration" } else { "status" };
             format!("{what} changed to {version} by {asker}")
         }
         EventKind::Requested { request, asker } => format!("{request}, requested by {asker}"),
-        EventKind::AttributeChanged { name, node, value: Some(value), asker } => {
+        EventKind::AttributeChanged { name, node, value: Some(value), asker, .. } => {
             format!("{name}={value} on {node}{}", by(asker))
         }
-        EventKind::AttributeChanged { name, node, value: None, asker } => {
+        EventKind::AttributeChanged { name, node, value: None, asker, .. } => {
             format!("{name} removed on {node}{}", by(asker))
         }
-        EventKind::Planned { transition, actions, summary } => match summary.as_slice() {
+        EventKind::Planned { transition, actions, summary, .. } => match summary.as_slice() {
             [] => format!("transition {transition}: {actions} actions"),
             lines => format!("transition {transition}: {}", without_repeats(lines)),
         },
@@ -439,6 +466,18 @@ fn words(kind: &EventKind) -> String {
         EventKind::Notice { text, .. } => text.clone(),
         EventKind::Ended { reason } => format!("this node is exiting: {reason}"),
     }
+}
+
+fn started(start: &Start) -> String {
+    let before = match (start.previous, start.rebooted) {
+        (DaemonEnd::Replaced, Some(false)) => ", and replaces the previous one",
+        (DaemonEnd::Failed, _) => "; the previous one exited with an error",
+        (DaemonEnd::Abrupt, Some(true)) => "; the host has restarted without leaving the cluster",
+        (DaemonEnd::Abrupt, _) => "; the previous one ended without leaving the cluster",
+        (_, Some(true)) => " after a reboot",
+        _ => "",
+    };
+    format!("the daemon has started{before}")
 }
 
 /// A plan notifies the same instance before and after each of its steps.
@@ -521,7 +560,7 @@ fn list(names: &[String]) -> String {
 }
 
 /// The event's own data, flattened.
-fn fields(kind: &EventKind) -> BTreeMap<String, String> {
+fn fields(kind: &impl serde::Serialize) -> BTreeMap<String, String> {
     let Ok(serde_json::Value::Object(map)) = serde_json::to_value(kind) else { return BTreeMap::new() };
     map.into_iter()
         .filter_map(|(name, value)| match value {
@@ -599,6 +638,8 @@ mod tests {
                 executed: 12,
                 failed: false,
                 detected_after: None,
+                timeout: None,
+                refused: false,
             };
             assert_eq!(operation(&kind), format!("probe WEB on node2: {found}, 12 ms"));
         }
@@ -619,6 +660,8 @@ mod tests {
             executed: 12,
             failed: true,
             detected_after: None,
+            timeout: None,
+            refused: false,
         };
         let journal = Journal::new("node1");
         journal.node(cluster::Event {

@@ -133,6 +133,7 @@ async fn serve(
         quorum_round: crate::storage::quorum_round(&paths.state),
         is_successor,
         watchdog: None,
+        start: Some(crate::event_log::start(&paths.state)),
     };
 
     let (commands_in, commands) = mpsc::channel(256);
@@ -149,6 +150,7 @@ async fn serve(
         crate::event_log::Writer::start(journal.clone(), paths.state.clone(), commands_in.clone())
             .map_err(|source| DaemonError::File { path: paths.state.clone(), source })?;
     let past_events = event_log.inbox();
+    let exchange = crate::event_log::exchange::Exchange::new(engine.local().id, event_log.inbox());
 
     let pacemaker =
         crate::pacemaker::Guard::start(engine.clone(), journal.clone(), commands_in.clone(), results_in);
@@ -199,6 +201,7 @@ async fn serve(
             alerts,
             saves: saves_in,
             past_events,
+            exchange,
             start,
             waiting: BTreeMap::new(),
             next_request: 0,
@@ -210,8 +213,8 @@ async fn serve(
         }
     };
     let ending = drive(begin, Sources { events, results, commands }, paths).await?;
-    let stored = async {
-        event_log.flush().await;
+    let stored = async move |code| {
+        event_log.flush(crate::event_log::end_of(code)).await;
         // the driver is gone, so the storage threads end after their last writes
         let _ = tokio::task::spawn_blocking(move || storage.join()).await;
     };
@@ -247,7 +250,7 @@ async fn finish(
     engine: &dyn Engine,
     checkpoint: &checkpoint::Writer,
     journal: &Journal,
-    stored: impl Future<Output = ()>,
+    stored: impl AsyncFnOnce(i32),
 ) -> i32 {
     let (code, reason) = match ending {
         Ending::Left { code, reason } => (code, reason),
@@ -259,8 +262,7 @@ async fn finish(
             return 101;
         }
     };
-    let severity = if [0, handover::EXIT_CODE].contains(&code) { Severity::Notice } else { Severity::Error };
-    journal.daemon(severity, format!("the daemon stops with exit code {code}: {reason}"));
+    journal.stopped(code, reason);
     let is_final = supervisor::FINAL.contains(&code);
     if is_final {
         checkpoint.discard();
@@ -272,7 +274,7 @@ async fn finish(
     if code != handover::EXIT_CODE {
         engine.leave();
     }
-    if tokio::time::timeout(if is_final { LAST_WRITES } else { LAST_WRITES_BEFORE_RESTART }, stored)
+    if tokio::time::timeout(if is_final { LAST_WRITES } else { LAST_WRITES_BEFORE_RESTART }, stored(code))
         .await
         .is_err()
     {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cluster::event::{DaemonEnd, Start};
 use cluster::{Config, Input, Leftover, Levels, Node, NodeId, OperationId, Restored};
 
 use super::World;
@@ -25,6 +26,10 @@ pub struct Host {
     pub runs: u32,
     /// How often it has lost its power.
     pub(crate) boots: u32,
+    /// The boot in which its last daemon started, and when.
+    started: Option<(u32, u64)>,
+    /// The last sign of life that a daemon has left on the disk.
+    pub(super) alive_at: u64,
     pub disk: Disk,
     pub records: Records,
     /// What was kept of the history of the configuration.
@@ -80,6 +85,8 @@ impl Host {
             deadline: None,
             runs: 0,
             boots: 0,
+            started: None,
+            alive_at: 0,
             disk: Disk::default(),
             records: Records::default(),
             changes: cluster::Changes::default(),
@@ -148,6 +155,36 @@ impl Host {
     }
 }
 
+impl Host {
+    /// What a new daemon finds out about its predecessor.
+    fn note_start(&mut self, time: u64) -> Start {
+        let epoch = |at: u64| (super::START * 1000 + self.clock).unsigned_abs() + at;
+        let before = self.started.replace((self.boots, time));
+        let previous = match (&self.ended, before) {
+            (_, None) => DaemonEnd::Unknown,
+            (None, _) => DaemonEnd::Abrupt,
+            (Some((0, _)), _) => DaemonEnd::Left,
+            (Some(_), _) => DaemonEnd::Failed,
+        };
+        Start {
+            started_ms: epoch(time),
+            boot: Some(self.boots.to_string()),
+            booted_ms: None,
+            rebooted: before.map(|(boot, _)| boot != self.boots),
+            previous,
+            last_alive_ms: before.map(|_| epoch(self.alive_at)),
+        }
+    }
+
+    /// Like the real daemon, it has left a sign of life every 10 s.
+    fn end_abruptly(&mut self, time: u64) {
+        if let (Some(_), Some((_, started))) = (self.node.take(), self.started) {
+            let last = self.paused_at.unwrap_or(time).max(started);
+            self.alive_at = last - (last - started) % 10_000;
+        }
+    }
+}
+
 impl World {
     /// Starts the daemon of a host, with what an earlier run left behind.
     pub fn start(&mut self, name: &str) {
@@ -160,6 +197,7 @@ impl World {
         if host.node.is_some() || !host.powered {
             return;
         }
+        let start = Some(host.note_start(time));
         host.runs += 1;
         host.ended = None;
         host.known_active.clear();
@@ -197,6 +235,7 @@ impl World {
             quorum_round,
             is_successor: std::mem::replace(&mut host.is_unfinished, true),
             watchdog: host.watchdog,
+            start,
             ..Restored::default()
         };
         let levels = if let Some(level) = self.level {
@@ -238,7 +277,7 @@ impl World {
     fn end_daemon(&mut self, name: &str) -> bool {
         let id = self.id(name);
         let Some(host) = self.hosts.get_mut(&id).filter(|host| host.node.is_some()) else { return false };
-        host.node = None;
+        host.end_abruptly(self.time);
         host.records.end_daemon(self.time);
         host.inbox.clear();
         self.note(name, "daemon killed");
@@ -258,7 +297,7 @@ impl World {
         let Some(host) = self.hosts.get_mut(&id) else { return };
         host.powered = false;
         host.boots += 1;
-        host.node = None;
+        host.end_abruptly(self.time);
         host.lost_at = Some(self.time + self.losses_noticed_after);
         host.off_at = Some(self.time);
         host.paused_at = None;

@@ -513,6 +513,7 @@ impl World {
         host.records.end_daemon(self.time);
         host.is_unfinished = !matches!(code, 0 | 100);
         host.records.checkpoint.take_if(|_| !host.is_unfinished);
+        host.alive_at = self.time;
         host.ended = Some((code, reason.clone()));
         let name = host.name.clone();
         self.note(&name, &format!("daemon ended with {code}: {reason}"));

@@ -10,13 +10,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::context::Context;
-use crate::event::Topic;
+use crate::event::{Subject, Topic};
 use crate::members::Members;
 use crate::planner::Planned;
 use crate::request::refused;
 use crate::{
-    Body, Client, EventKind, Feature, Incarnation, NodeName, Outbox, Output, RefusalCode, Reply, RequestId,
-    Severity,
+    Body, Client, Feature, Incarnation, NodeName, Outbox, Output, RefusalCode, Reply, RequestId, Severity,
 };
 pub use messages::*;
 
@@ -189,14 +188,13 @@ impl Checks {
                 self.note_news();
             }
             CheckMessage::Evidence(text) => {
-                cx.event(
-                    EventKind::Notice { severity: Severity::Info, text, topic: Some(Topic::Evidence) },
-                    None,
-                    Vec::new(),
-                );
+                cx.notice_about(Topic::Evidence, Subject::default(), Severity::Info, text);
             }
             CheckMessage::SecondCopy(copy) => {
-                cx.notice(Severity::Error, format!("{copy}: check its data, and what has started it"));
+                let text = format!("{copy}: check its data, and what has started it");
+                let SecondCopy { resource, nodes, promoted, .. } = copy.clone();
+                let subject = Subject { nodes, resource: Some(resource), promoted, silent_ms: None };
+                cx.notice_about(Topic::SecondCopy, subject, Severity::Error, text);
                 push_recent(&mut self.copies, copy);
                 self.note_news();
             }

@@ -3,6 +3,7 @@
 //! [`Dc`] owns the [`Coordinator`] while this node is the DC, the scheduler, the backoff, the writers of attributes, the
 //! instances lost by a fencing, and the watch on another DC. It takes triggers and results, and gives [`Effect`]s.
 
+mod changes;
 mod coordinator;
 mod loops;
 mod lost_instances;

@@ -22,6 +22,8 @@ use crate::operation::{FenceAction, Op, OperationKey};
 #[derive(Clone, Debug, Default)]
 pub struct Planned {
     pub graph: Arc<Graph>,
+    /// For the event of the plan.
+    pub changes: Vec<crate::event::PlannedChange>,
     /// The scheduler's warnings and errors.
     pub warnings: Vec<String>,
     /// The worst the scheduler had to say about the input.
@@ -275,7 +277,10 @@ impl Planner for SchedulerPlanner {
         let plan = scheduler::plan(cib, now.into(), options);
         let violations = plan.violations();
         let warnings = plan.warnings();
+        let dependencies = scheduler::Dependencies::of(&plan.model);
+        let extra_copies = scheduler::state::extra_copies(&plan.model);
         Planned {
+            changes: super::changes::of(&plan.model, &dependencies, &extra_copies),
             // line numbers mean nothing in a live CIB
             warnings: warnings.iter().map(|it| it.text.clone()).collect(),
             severity: warnings.iter().map(|notice| severity(notice.severity)).max(),
@@ -284,9 +289,9 @@ impl Planner for SchedulerPlanner {
             migratable: plan.migratable(),
             unmanaged: Unmanaged::of(&plan.model),
             unmanaged_hosts: unmanaged_hosts(&plan.model),
-            dependencies: Arc::new(scheduler::Dependencies::of(&plan.model)),
+            dependencies: Arc::new(dependencies),
             failure_records: scheduler::state::failure_records(&plan.model),
-            extra_copies: scheduler::state::extra_copies(&plan.model),
+            extra_copies,
             refused: (plan.refused())
                 .map(|(task, resource, node)| {
                     let operation =

@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::event::{Cause, CauseKind};
 use crate::{NodeName, Op, Scope};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,6 +92,34 @@ impl Trigger {
             Trigger::AttributeChanged { name, .. } => scheduler::resource_of_attribute(name),
             _ => None,
         }
+    }
+
+    /// For the event of a plan. `None` for the cluster's own steps.
+    pub fn cause(&self) -> Option<Cause> {
+        Some(match self {
+            Trigger::MembershipChanged => Cause::new(CauseKind::Membership),
+            Trigger::ConfigurationChanged => Cause::new(CauseKind::Configuration),
+            Trigger::CibChanged => Cause::new(CauseKind::Status),
+            Trigger::AttributesWritten => Cause::new(CauseKind::AttributesWritten),
+            Trigger::Recheck => Cause::new(CauseKind::Timer),
+            Trigger::QuorumGained => Cause::new(CauseKind::Quorum),
+            Trigger::QuorumLost => Cause::new(CauseKind::NoQuorum),
+            Trigger::CleanedUp => Cause::new(CauseKind::Cleanup),
+            Trigger::ShutdownRequested(node) => Cause::new(CauseKind::Shutdown).on(node),
+            Trigger::Connected(node) => Cause::new(CauseKind::Connected).on(node),
+            Trigger::Disconnected(node) => Cause::new(CauseKind::Disconnected).on(node),
+            Trigger::Fenced(node) => Cause::new(CauseKind::Fenced).on(node),
+            Trigger::FencingFailed { node, .. } => Cause::new(CauseKind::FencingFailed).on(node),
+            Trigger::AttributeChanged { name, node } => Cause::new(CauseKind::Attribute).on(node).named(name),
+            Trigger::FailuresCleared { resource, node } => {
+                Cause::new(CauseKind::Cleanup).of(resource).on(node)
+            }
+            Trigger::FoundRunning { resource, node } => Cause::new(CauseKind::Found).of(resource).on(node),
+            Trigger::OperationFailed { operation, resource, node } => {
+                Cause::new(CauseKind::Failure).of(resource).on(node).named(operation.as_str())
+            }
+            _ => return None,
+        })
     }
 
     /// Whether it brings news for the placement. Attributes count when they are written, by their names.

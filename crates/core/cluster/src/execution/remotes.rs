@@ -13,6 +13,7 @@ use super::pretended::Pretended;
 use super::results::{tell_results, tell_results_of};
 use crate::attributes::SHUTDOWN;
 use crate::context::Context;
+use crate::event::{Subject, Topic};
 use crate::executor::{Executor, Finished};
 use crate::message::RemoteUp;
 use crate::remote::host::{Effect, Host, VACATED};
@@ -319,11 +320,12 @@ impl Execution {
         self.give_up_remotely(name, running, ExecutionStatus::NotConnected, reason, cx);
         if cx.store.is_in_maintenance(name) {
             let text = format!("the connection to {name}, which is in maintenance, was lost: {reason}");
-            cx.notice(Severity::Warning, text);
+            cx.notice_about(Topic::ConnectionLost, Subject::node(name), Severity::Warning, text);
             self.note_quiet_loss(name, cx);
             return;
         }
-        cx.notice(Severity::Error, format!("the connection to {name} was lost: {reason}"));
+        let text = format!("the connection to {name} was lost: {reason}");
+        cx.notice_about(Topic::ConnectionLost, Subject::node(name), Severity::Error, text);
         if cx.history().resource(&cx.config().id.into(), name).is_none() {
             // after a refresh no failure can be recorded, and a wish to leave would keep plans from ever looking there
             cx.send(Body::Attributes { updates: vec![AttributeUpdate::delete(name, SHUTDOWN)] });

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Fencing;
 use crate::context::Context;
+use crate::event::{Subject, Topic};
 use crate::execution::Execution;
 use crate::failover::FailoverStatus;
 use crate::fencing::power::PowerCheck;
@@ -61,6 +62,11 @@ impl Fencing {
         self.hearing.times.map_or(0, |times| times.token)
     }
 
+    /// The moment of the last packet of a host that is silent.
+    pub fn silent_since(&self, host: NodeId) -> Option<u64> {
+        self.hearing.silent_since(host)
+    }
+
     pub fn on_ring(&mut self, event: RingEvent, cx: &mut Context) {
         let now = cx.now.monotonic;
         match event {
@@ -71,7 +77,8 @@ impl Fencing {
                 self.hearing.silent.insert(host, now.saturating_sub(length));
                 if cx.view().members.contains(&host) {
                     let text = format!("{} has been silent for {}", cx.known_name(host), seconds(length));
-                    cx.notice(Severity::Info, text);
+                    let subject = Subject { silent_ms: Some(length), ..Subject::node(&cx.known_name(host)) };
+                    cx.notice_about(Topic::Silence, subject, Severity::Info, text);
                 }
             }
             RingEvent::Heard { host, length } => self.on_heard(host, length, cx),

@@ -144,6 +144,9 @@ pub struct Hello {
     /// From its predecessor's checkpoint, until it is restored or outdated.
     #[serde(rename = "tickets", default, skip_serializing_if = "Option::is_none")]
     pub saved_status: Option<crate::checkpoint::SavedStatus>,
+    /// While it is `fresh`. Only for the events.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub start: Option<crate::event::Start>,
 }
 
 /// Major and minor number of a schema; zeros for what has none.
@@ -167,6 +170,7 @@ impl Hello {
             incarnation: config.incarnation.clone(),
             feature_set: FEATURE_SET.to_owned(),
             started: 0,
+            start: None,
             fresh: true,
             is_dc: false,
             was_quorate: false,

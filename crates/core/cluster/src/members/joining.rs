@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::Membership;
 use super::accepted::Members;
 use super::agreement::Agreement;
+use crate::event::{Departure, MemberEnd};
 use crate::join::{Decision, Hello};
 use crate::{Body, Incarnation, NodeId, Now, Phase, View};
 
@@ -141,6 +142,20 @@ impl Membership {
         let name = Incarnation::from(format!("{}.{}", self.view.id.0, self.round.number()));
         self.members = Members::new(decision, hellos, &name);
         name
+    }
+
+    /// How a member has gone that is not in the `next` view.
+    pub fn end_of(&self, id: NodeId, node: String, next: &View, last_heard_ms: Option<u64>) -> MemberEnd {
+        let how = if self.hosts.lingers(id) {
+            Departure::Fenced
+        } else if self.members.run(id).is_some_and(|run| self.hosts.has_left(id, run)) {
+            Departure::Left
+        } else if next.hosts.contains(&id) {
+            Departure::Daemon
+        } else {
+            Departure::Host
+        };
+        MemberEnd { node, how, last_heard_ms }
     }
 
     /// See [`Hosts::take_round`].

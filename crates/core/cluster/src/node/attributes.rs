@@ -49,7 +49,8 @@ impl Node {
                 Trigger::AttributeChanged { name: change.name.clone(), node: change.node.as_str().into() };
             let matters = self.cx.store.may_matter(&change.name);
             let AttributeChange { name, node, value } = change;
-            let kind = EventKind::AttributeChanged { name, node, value, asker: asker.cloned() };
+            let kind =
+                EventKind::AttributeChanged { name, node, value, decisive: matters, asker: asker.cloned() };
             let event = self.cx.event(kind, None, Vec::new());
             if matters && !updated.write.is_empty() {
                 self.dc.trigger(what, Some(event), &mut self.cx);

@@ -2,6 +2,7 @@
 
 use super::Node;
 use crate::dc::Trigger;
+use crate::event::{Subject, Topic};
 use crate::message::{InterlockMessage, RemoteUp};
 use crate::store::without_quorum;
 use crate::{AnyNode, Body, CibChange, Client, Message, NodeId, Severity};
@@ -90,7 +91,7 @@ impl Node {
             Body::FenceWasLate { operation } => self.on_late_fencing(from, &operation),
             Body::Interlock(message) => self.on_interlock(from, message),
             // the daemon stores them
-            Body::PastEvents { .. } => {}
+            Body::PastEvents { .. } | Body::StoredEvents(_) => {}
             Body::Watching { node, resource, subject } => cx.store.note_watching(&node, &resource, subject),
             Body::Waits(published) => self.status.on_waits(published, &mut self.admission, cx),
             Body::Query => self.dc.on_query(from, cx),
@@ -129,7 +130,7 @@ impl Node {
             self.on_attributes(&[without_quorum(name, true)], None);
         }
         let text = format!("{name} is connected through {}", self.cx.name_of(from));
-        let event = self.cx.notice(Severity::Info, text);
+        let event = self.cx.notice_about(Topic::Connected, Subject::node(name), Severity::Info, text);
         self.dc.trigger(Trigger::Connected(name.as_str().into()), Some(event), &mut self.cx);
     }
 
@@ -139,7 +140,8 @@ impl Node {
         cx.store.forget_remote_attributes(name, &cx.membership);
         self.admission.note_departure(&AnyNode::Remote(name.to_owned()), &self.fencing, cx);
         if cx.store.write_remote_down(name, is_vacated, &cx.membership) {
-            let event = cx.notice(Severity::Info, format!("{name} is not connected any more"));
+            let text = format!("{name} is not connected any more");
+            let event = cx.notice_about(Topic::Disconnected, Subject::node(name), Severity::Info, text);
             self.dc.trigger(Trigger::Disconnected(name.into()), Some(event), cx);
         }
     }

@@ -7,6 +7,7 @@ use crate::alerts::Occasion;
 use crate::attributes::{DISCARDED, problem_update};
 use crate::context::Context;
 use crate::dc::Trigger;
+use crate::event::{Subject, Topic};
 use crate::join::Decision;
 use crate::join::Hello;
 use crate::members::{Agreement, Resolution};
@@ -35,11 +36,17 @@ impl Node {
             view.members.iter().filter(|id| !self.cx.view().members.contains(id)).copied().collect();
         let lost: Vec<NodeId> =
             self.cx.view().members.iter().filter(|id| !view.members.contains(id)).copied().collect();
+        let (epoch_ms, now) = (self.cx.now.epoch_ms.unsigned_abs(), self.cx.now.monotonic);
+        let heard = |id| self.fencing.silent_since(id).map(|at| epoch_ms.saturating_sub(now - at));
         let kind = EventKind::View {
             members: names(&view.members),
             came: names(&came),
             lost: names(&lost),
             quorate: view.quorate,
+            ends: lost
+                .iter()
+                .map(|id| self.cx.membership.end_of(*id, self.cx.known_name(*id), &view, heard(*id)))
+                .collect(),
         };
         let event = self.cx.event(kind, None, Vec::new());
         self.cx.output.journal_mut().view_changed(event);
@@ -92,6 +99,14 @@ impl Node {
         let hosts_changed = view.hosts != self.cx.view().hosts;
         self.alert_of_hosts(&view);
         let is_changed = self.cx.membership.update_view(view);
+        if gained || lost {
+            let (topic, trigger) = if gained {
+                (Topic::Quorum, Trigger::QuorumGained)
+            } else {
+                (Topic::NoQuorum, Trigger::QuorumLost)
+            };
+            self.cx.notice_about(topic, Subject::default(), Severity::Info, trigger.to_string());
+        }
         if lost && self.dies_without_quorum() {
             return;
         }
@@ -317,6 +332,9 @@ impl Node {
             members: cx.members().all().map(|member| member.name().to_owned()).collect(),
             cib_version: cx.replica().version().to_string(),
             cib_from: winner.map_or_else(String::new, |hello| hello.name.to_string()),
+            starts: round.starts(),
+            running: cx.store.running(&cx.membership),
+            maintenance: Some(cx.replica().is_in_maintenance(cx.now.local())),
         };
         let joined = cx.event(kind, None, cx.output.journal().view());
         cx.output.journal_mut().note_reason(&Trigger::MembershipChanged, joined);

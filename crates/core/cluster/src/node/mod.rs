@@ -62,7 +62,7 @@ impl Node {
         let fencing = Fencing::new(config.seed, restored.silences);
         let membership = Membership::new(config, restored.quorum_round);
         let mut cx = Context { now: Now::default(), membership, store, output: Outputs::default() };
-        let mut restart = Restart::new(restored.is_successor);
+        let mut restart = Restart::new(restored.is_successor, restored.start);
         restart.restore(restored.checkpoint, restored.away, restored.jobs, &mut execution, &mut cx);
         Node {
             cx,
@@ -162,6 +162,9 @@ impl Node {
     fn begin(&mut self) {
         let cx = &mut self.cx;
         cx.membership.begin(cx.now);
+        if let Some(start) = self.restart.start() {
+            cx.event(crate::EventKind::Started(start.clone()), None, Vec::new());
+        }
         for text in cx.store.take_notices() {
             cx.notice(Severity::Warning, text);
         }
@@ -306,6 +309,23 @@ impl Node {
         let is_outside =
             self.cx.view().members.len() < 2 || self.cx.membership.round().awaited_fencing().is_some();
         self.cx.membership.is_fresh() && !self.restart.is_successor() && is_outside
+    }
+
+    /// A message about stored events for this member, or the reason why none can be sent.
+    pub fn address(
+        &self,
+        member: crate::NodeId,
+        content: crate::message::StoredEvents,
+    ) -> Result<crate::Message, &'static str> {
+        if !self.cx.view().members.contains(&member) {
+            Err("it is not in the cluster now")
+        } else if !self.cx.is_joined() {
+            Err("the nodes are still joining")
+        } else if !self.cx.has(Feature::StoredEvents) {
+            Err("some nodes run a release before 0.5.0")
+        } else {
+            Ok(self.cx.membership.message(Body::StoredEvents(content)))
+        }
     }
 
     /// Sends stored events to the other members, if all of them know that message.

@@ -99,6 +99,7 @@ impl Node {
     pub(super) fn on_result(&mut self, result: ResultMessage) {
         let (ResultMessage { node, resource, entry, .. }, cx) = (&result, &mut self.cx);
         let key = InFlightKey { node: node.clone(), resource: resource.clone(), key: entry.key.clone() };
+        let timeout = cx.history().operation(&key).map(|it| it.timeout);
         let taken = cx.store.take_result(&key, &result, &cx.membership);
         if let (AnyNode::Remote(name), true) = (node, taken.is_recorded) {
             self.execution.count_remote_call(name, entry.call_id);
@@ -114,7 +115,7 @@ impl Node {
         self.admission.take_proof_of_result(&result, &mut self.dc, &self.execution, &self.fencing, cx);
         self.review_migrations();
         let cx = &mut self.cx;
-        let event = cx.output.journal_result(&key, &result, &cx.membership, cx.now);
+        let event = cx.output.journal_result(&key, &result, timeout, &cx.membership, cx.now);
         // where it ran, and not for a probe that found what it should (rule 4.11.5)
         let as_expected = entry.is_probe() && !entry.is_failure();
         let is_result = entry.status != ExecutionStatus::Pending;

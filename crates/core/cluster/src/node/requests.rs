@@ -169,13 +169,17 @@ impl Node {
                 if let Some(was) = was.as_ref().filter(|_| after != before) {
                     self.dc.note_writers_of_change(was, from, client, &self.cx);
                 }
+                let mut touched = None;
                 if let Some(was) = was.filter(|_| configuration) {
+                    touched = self.cx.replica().touched_since(&was);
                     self.cx.store.remember_change(&was, client, &origin, at, &self.cx.membership);
                 }
                 if after != before {
                     let kind = EventKind::CibChanged {
                         version: after.to_string(),
                         configuration,
+                        touched,
+                        maintenance: configuration.then(|| self.cx.replica().is_in_maintenance(present)),
                         asker: client.at(&origin),
                     };
                     let event = self.cx.event(kind, None, Vec::new());

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::Outputs;
-use crate::event::Topic;
+use crate::event::{Subject, Topic};
 use crate::failover::Loss;
 use crate::members::Membership;
 use crate::ring::RingTimes;
@@ -104,7 +104,12 @@ impl Outputs {
                     down if down.is_empty() => format!("the fail-over from {node} took {timeline}"),
                     down => format!("the fail-over from {node} has left {down} down after {timeline}"),
                 };
-                let kind = EventKind::Notice { severity: Severity::Info, text, topic: Some(Topic::Failover) };
+                let kind = EventKind::Notice {
+                    severity: Severity::Info,
+                    text,
+                    topic: Some(Topic::Failover),
+                    subject: Subject::node(node),
+                };
                 self.event(kind, None, Vec::new(), now);
                 self.losses.finished.insert(host, loss);
             }

@@ -14,6 +14,7 @@ use std::collections::VecDeque;
 use serde::{Deserialize, Serialize};
 
 use crate::alerts::{Alerts, Occasion};
+use crate::event::Subject;
 use crate::members::Membership;
 use crate::message::ResultMessage;
 use crate::store::Store;
@@ -119,7 +120,12 @@ impl Outputs {
     }
 
     pub fn notice(&mut self, severity: Severity, text: String, now: Now) -> EventId {
-        self.event(EventKind::Notice { severity, text, topic: None }, None, Vec::new(), now)
+        self.event(
+            EventKind::Notice { severity, text, topic: None, subject: Subject::default() },
+            None,
+            Vec::new(),
+            now,
+        )
     }
 
     pub fn journal(&self) -> &Journal {

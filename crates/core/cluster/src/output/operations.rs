@@ -4,7 +4,7 @@ use super::Outputs;
 use crate::history::InFlightKey;
 use crate::members::Membership;
 use crate::message::{PlanNotice, ResultMessage, Task, Work};
-use crate::{AnyNode, EventId, EventKind, Now, Op};
+use crate::{AnyNode, EventId, EventKind, ExecutionStatus, Now, Op};
 
 impl Outputs {
     /// Some work of a plan has been delivered.
@@ -16,6 +16,8 @@ impl Outputs {
                 transition: plan.transition,
                 actions: plan.actions,
                 summary: plan.summary.clone(),
+                changes: plan.changes.clone(),
+                triggers: plan.triggers.clone(),
             };
             let event = self.event(kind, Some(plan.because.join("; ")), causes, now);
             self.journal.planned(plan.transition, event);
@@ -43,6 +45,7 @@ impl Outputs {
         &mut self,
         key: &InFlightKey,
         result: &ResultMessage,
+        timeout: Option<u64>,
         membership: &Membership,
         now: Now,
     ) -> EventId {
@@ -62,6 +65,8 @@ impl Outputs {
             executed: entry.executed,
             failed: entry.is_failure() && !entry.has_found(),
             detected_after: result.alarm.as_ref().map(|alarm| alarm.age),
+            timeout: timeout.filter(|it| *it > 0 && entry.status == ExecutionStatus::TimedOut),
+            refused: entry.status == ExecutionStatus::Refused,
         };
         self.event(kind, result.alarm.as_ref().map(|alarm| alarm.cause.clone()), causes, now)
     }

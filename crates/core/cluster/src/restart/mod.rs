@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::admission::Admission;
 use crate::context::Context;
 use crate::dc::Dc;
+use crate::event::Start;
 use crate::execution::Execution;
 use crate::fencing::{Fencing, UNFENCING_ATTRIBUTES};
 use crate::history::ResourceHistory;
@@ -34,6 +35,8 @@ use checkpoint::{Checkpoint, LONGEST_GAP, Resource, SavedStatus, Shared};
 pub(crate) struct Restart {
     /// See [`crate::Restored::is_successor`].
     is_successor: bool,
+    #[serde(default)]
+    start: Option<Start>,
     /// What the driver has; `None` before the first update.
     saved: Option<Checkpoint>,
     /// A message was delivered since.
@@ -67,8 +70,12 @@ struct Outdated {
 }
 
 impl Restart {
-    pub fn new(is_successor: bool) -> Restart {
-        Restart { is_successor, ..Restart::default() }
+    pub fn new(is_successor: bool, start: Option<Start>) -> Restart {
+        Restart { is_successor, start, ..Restart::default() }
+    }
+
+    pub fn start(&self) -> Option<&Start> {
+        self.start.as_ref()
     }
 
     pub fn is_successor(&self) -> bool {
@@ -191,6 +198,7 @@ impl Restart {
 
     /// Adds what the predecessor has left to a hello, and leaves out what is outdated.
     pub fn add_to_hello(&self, hello: &mut Hello, cx: &Context) {
+        hello.start = self.start.clone().filter(|_| hello.fresh);
         hello.resumes = self.restored.is_some() && self.outdated.is_none();
         hello.resumes_recent = hello.resumes && cx.membership.is_fresh() && self.is_recent;
         let is_recent = cx.now.epoch_ms.abs_diff(hello.started) <= LONGEST_GAP;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Store;
 use crate::attributes::Attributes;
+use crate::event::Running;
 use crate::history::{Entry, InFlight, InFlightKey, Migration, ResourceHistory};
 use crate::members::Membership;
 use crate::message::{PlanNotice, ResultMessage, Task, Work};
@@ -20,6 +21,23 @@ pub struct Taken {
 }
 
 impl Store {
+    /// The working copies on members and connected remote nodes, for an event. `None` if there are too many.
+    pub fn running(&self, membership: &Membership) -> Option<Vec<Running>> {
+        const MAX_COPIES: usize = 2000;
+        let (members, mut all) = (membership.members(), Vec::new());
+        for (node, histories) in self.history().nodes() {
+            if !self.history().executor_of(node).is_some_and(|id| members.contains(id)) {
+                continue;
+            }
+            all.extend(histories.iter().filter(|(id, it)| it.works(id)).map(|(id, it)| Running {
+                resource: id.clone(),
+                node: members.name_of_any(node),
+                promoted: it.highest_role(id) == Some(interlock::Role::Promoted),
+            }));
+        }
+        (all.len() <= MAX_COPIES).then_some(all)
+    }
+
     /// Everybody writes the pending entries (rule 4.29.6).
     pub fn note_pending(&mut self, plan: &PlanNotice, work: &[Work], membership: &Membership) {
         let mut changed = Vec::new();

@@ -12,6 +12,7 @@ mod failover;
 mod hosts;
 mod peer;
 mod places;
+mod records;
 mod rights;
 mod routes;
 mod secrets;
@@ -186,6 +187,7 @@ interface! {
     post "/v1/changes/undo" => changes::undo,
     get "/v1/events" => events::events,
     get "/v1/events/stored" => stored::stored_events,
+    get "/v1/events/cluster" => records::cluster_events,
     get "/v1/plans/{file}" => stored::plan_input,
     get "/v1/rights" => rights::rights,
     get "/v1/attributes" => routes::attributes,

@@ -3,11 +3,13 @@
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use cluster::NodeId;
+use cluster::event::DaemonEnd;
 use tokio::sync::{mpsc, oneshot};
 
-use super::{append, gaps, read_as_written};
+use super::{Quota, append, exchange, gaps, life, read_as_written};
 use crate::driver::Command;
 use crate::journal::Journal;
 
@@ -19,7 +21,9 @@ const WAITING: usize = 64;
 
 enum Job {
     Received(String),
-    Flush(oneshot::Sender<()>),
+    /// A node wants all stored events.
+    Asked(NodeId, u64),
+    End(DaemonEnd, oneshot::Sender<()>),
 }
 
 pub(crate) struct Writer(mpsc::Sender<Job>);
@@ -28,6 +32,11 @@ pub(crate) struct Writer(mpsc::Sender<Job>);
 pub(crate) struct Inbox(mpsc::Sender<Job>);
 
 impl Inbox {
+    pub fn ask(&self, from: NodeId, id: u64) {
+        // if the disk hangs, the asking node reports the missing answer
+        let _ = self.0.try_send(Job::Asked(from, id));
+    }
+
     pub fn offer(&self, events: String) {
         if self.0.try_send(Job::Received(events)).is_err() {
             tracing::warn!("events from another node were not stored: the disk is too slow");
@@ -44,7 +53,18 @@ impl Writer {
     ) -> io::Result<Writer> {
         let (sender, jobs) = mpsc::channel(WAITING);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
-        let log = Log { journal, state, commands, last: 0, is_failing: false };
+        let log = Log {
+            journal,
+            state,
+            commands,
+            last: 0,
+            is_failing: false,
+            first_unstored: None,
+            quota: Quota::default(),
+            end: DaemonEnd::Abrupt,
+            sign_at: Instant::now(),
+            is_synced: true,
+        };
         crate::disk_thread::spawn("events", move || run(log, jobs, &runtime))?;
         Ok(Writer(sender))
     }
@@ -54,10 +74,12 @@ impl Writer {
     }
 
     /// Stores the last events before the daemon ends. It does not wait for a disk that hangs.
-    pub async fn flush(self) {
+    pub async fn flush(self, end: DaemonEnd) {
         let (done, written) = oneshot::channel();
-        if self.0.try_send(Job::Flush(done)).is_ok() {
-            let _ = tokio::time::timeout(BATCH, written).await;
+        if self.0.try_send(Job::End(end, done)).is_ok() {
+            // no successor is waiting after a leave
+            let limit = if end == DaemonEnd::Left { 4 * BATCH } else { BATCH };
+            let _ = tokio::time::timeout(limit, written).await;
         }
     }
 }
@@ -73,6 +95,7 @@ fn run(mut log: Log, mut jobs: mpsc::Receiver<Job>, runtime: &tokio::runtime::Ru
             tokio::select! {
                 Some(job) = jobs.recv() => Some(job),
                 () = batch => None,
+                () = tokio::time::sleep_until(log.sign_at.into()) => None,
             }
         });
         crate::stalls::watch(&state, || log.work(job));
@@ -86,14 +109,27 @@ struct Log {
     /// The last entry of the journal that was looked at.
     last: u64,
     is_failing: bool,
+    /// The value of `last` at the first write that failed.
+    first_unstored: Option<u64>,
+    quota: Quota,
+    end: DaemonEnd,
+    /// When the next sign of life is due.
+    sign_at: Instant,
+    is_synced: bool,
 }
 
 impl Log {
     fn work(&mut self, job: Option<Job>) {
-        let mut outcome = self.store_own();
+        if let Some(Job::End(end, _)) = &job {
+            (self.end, self.sign_at) = (*end, Instant::now());
+            // before any wait for the disk; it is repeated below, where errors are reported
+            let _ = life::write(&self.state, *end);
+        }
+        let mut outcome = self.store_own().and(self.sign_if_due());
         match job {
             Some(Job::Received(events)) => outcome = outcome.and_then(|()| self.store_missed(&events)),
-            Some(Job::Flush(done)) => _ = done.send(()),
+            Some(Job::Asked(node, id)) => outcome = outcome.and(self.answer(node, id)),
+            Some(Job::End(_, done)) => _ = done.send(()),
             None => {}
         }
         if let (Err(error), false) = (&outcome, self.is_failing) {
@@ -103,9 +139,10 @@ impl Log {
     }
 
     fn store_own(&mut self) -> io::Result<()> {
-        let (events, last) = self.journal.notable_after(self.last);
-        self.last = last;
-        append(&self.state, &events)?;
+        let (events, last) = self.journal.notable_after(self.last, &mut self.quota);
+        let before = std::mem::replace(&mut self.last, last);
+        self.is_synced &= events.is_empty();
+        append(&self.state, &events).inspect_err(|_| _ = self.first_unstored.get_or_insert(before))?;
         if events.iter().any(|it| it.is("joined")) {
             let shared = gaps::to_share(self.journal.name(), &read_as_written(&self.state), events.len());
             if !shared.is_empty() {
@@ -113,6 +150,30 @@ impl Log {
                 let _ = self.commands.blocking_send(Command::ShareEvents(serde_json::to_string(&shared)?));
             }
         }
+        Ok(())
+    }
+
+    fn sign_if_due(&mut self) -> io::Result<()> {
+        if Instant::now() < self.sign_at {
+            return Ok(());
+        }
+        self.sign_at = Instant::now() + life::INTERVAL;
+        let synced =
+            if std::mem::replace(&mut self.is_synced, true) { Ok(()) } else { super::sync(&self.state) };
+        life::write(&self.state, self.end)?.sync_data().and(synced)
+    }
+
+    fn answer(&self, to: NodeId, id: u64) -> io::Result<()> {
+        let mut lines = super::lines(&self.state);
+        let unstored =
+            self.first_unstored.map(|last| self.journal.notable_after(last, &mut Quota::default()).0);
+        for event in unstored.unwrap_or_default() {
+            lines.push(b'\n');
+            serde_json::to_writer(&mut lines, &event)?;
+        }
+        let answer = exchange::Step::Answer { to, id, packed: exchange::pack(&lines)? };
+        // fails only at the end of the daemon
+        let _ = self.commands.blocking_send(Command::StoredEvents(answer));
         Ok(())
     }
 

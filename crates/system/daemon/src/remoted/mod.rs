@@ -172,7 +172,10 @@ impl Driver {
                 self.listener.abort();
                 self.server.shut_down(now_since(self.start), out);
             }
-            Command::Ping(_) | Command::HandOver { .. } | Command::ShareEvents(_) => {}
+            Command::Ping(_)
+            | Command::HandOver { .. }
+            | Command::ShareEvents(_)
+            | Command::StoredEvents(_) => {}
         }
     }
 

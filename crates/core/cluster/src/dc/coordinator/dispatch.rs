@@ -80,7 +80,8 @@ impl Runner {
         while !work.is_empty() || self.notice.first {
             let rest = work.split_off(fitting(&work));
             let summary = std::mem::take(&mut self.notice.summary);
-            let plan = Box::new(PlanNotice { at, summary, ..self.notice.clone() });
+            let (changes, triggers) = (self.notice.changes.take(), std::mem::take(&mut self.notice.triggers));
+            let plan = Box::new(PlanNotice { at, summary, changes, triggers, ..self.notice.clone() });
             self.notice.first = false;
             effects.push(Effect::Send(Body::Execute { plan, work: std::mem::replace(&mut work, rest) }));
         }

@@ -77,7 +77,7 @@ impl Coordinator {
             self.moves.note(&planned.graph, facts.cx);
             // only the newest transition knows all that has to happen before a node leaves
             self.runners.iter_mut().for_each(Runner::skip_shutdowns);
-            self.runners.push(Runner::new(*last, planned, sets, because));
+            self.runners.push(Runner::new(*last, planned, sets, &because));
         } else if !self.is_busy() {
             self.series.clear();
         }

@@ -12,6 +12,7 @@ use super::job::transition_key;
 use super::limits::Usage;
 use super::schedule::FollowUp;
 use crate::context::Context;
+use crate::dc::{Trigger, changes};
 use crate::history::{History, InFlight, InFlightKey};
 use crate::load::SLOW;
 use crate::members::Members;
@@ -61,7 +62,7 @@ pub(super) struct Sent {
 }
 
 impl Runner {
-    pub fn new(id: u64, planned: Planned, sets: Sets, because: Vec<String>) -> Runner {
+    pub fn new(id: u64, planned: Planned, sets: Sets, because: &[Trigger]) -> Runner {
         let mut open: BTreeMap<Option<usize>, BTreeSet<u32>> = BTreeMap::new();
         for action in planned.graph.actions().filter(|action| has_effect(action)) {
             open.entry(sets.of_action(action.id)).or_default().insert(action.id);
@@ -73,7 +74,9 @@ impl Runner {
                 first: true,
                 actions,
                 summary: planned.summary(),
-                because,
+                because: because.iter().map(Trigger::to_string).collect(),
+                changes: Some(changes::within(planned.changes, &planned.graph)),
+                triggers: because.iter().filter_map(Trigger::cause).take(changes::MAX_CHANGES).collect(),
                 at: 0,
             },
             walker: Walker::new(planned.graph).services_first(),

@@ -113,7 +113,7 @@ impl Schedule {
         recheck_at: Option<u64>,
         size: usize,
         now: u64,
-    ) -> Vec<String> {
+    ) -> Vec<Trigger> {
         (self.recheck_at, self.size, self.planned_at) = (recheck_at, size as u64, now);
         let is_follow_up = self.follow_up_at.take().is_some() | std::mem::take(&mut self.is_follow_up_due);
         let is_waiting = |it: &Trigger| it.resource().is_some_and(|name| deferred.resources.contains(name));
@@ -124,7 +124,7 @@ impl Schedule {
             reasons =
                 if self.has_triggers() { self.triggers.iter().collect() } else { vec![&Trigger::Sequel] };
         }
-        let reasons = reasons.into_iter().map(Trigger::to_string).collect();
+        let reasons = reasons.into_iter().cloned().collect();
         self.deferred.append(&mut self.triggers);
         self.deferred.retain(|it| is_waiting(it) || it.resource().is_none() && !deferred.is_empty());
         reasons

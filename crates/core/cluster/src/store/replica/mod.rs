@@ -7,6 +7,7 @@ mod clients;
 mod deferred;
 mod names;
 mod readers;
+mod touched;
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -390,6 +391,11 @@ impl Replica {
     #[must_use]
     pub fn options(&self, now: DateTime) -> &ClusterOptions {
         &self.settings(now).options
+    }
+
+    /// `maintenance-mode`, for events. Unlike [`Replica::options`], this does not fix the time at which rules are evaluated.
+    pub(crate) fn is_in_maintenance(&self, now: DateTime) -> bool {
+        self.configured().cluster_options(&RuleInput::at(now)).options.maintenance_mode
     }
 
     /// The value of a cluster property, if it is set.
