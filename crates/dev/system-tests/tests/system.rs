@@ -82,7 +82,7 @@ fn random(file: PathBuf) -> Trial {
     let run = Run::of_file(Manager::Systole, &file).unwrap_or_else(|error| panic!("{error}"));
     let name = format!("random::{}", run.name());
     test(&name.clone(), run.name() == random_test::IN_CI, &READY, move |binary, report| {
-        match run.play(binary) {
+        match run.play(binary, None) {
             Ok(differences) if differences.is_empty() => report.pass(1),
             Ok(differences) => report.fail(differences.join("\n"), 1),
             Err(error) if error.kind() == ErrorKind::Unsupported => report.skip(&name, error.to_string()),

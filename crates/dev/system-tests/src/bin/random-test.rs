@@ -9,12 +9,14 @@ use test_support::{program, report, workspace_root};
 const HELP: &str = "\
 cargo xtask random [OPTION...]           play seeded random steps on a packaged cluster, and grade them (root)
 cargo xtask random [--pacemaker] FILE    play a script, such as the one that a failed run has left
-cargo xtask random --grade FILE          grade the record.json of an earlier run again
+cargo xtask random --grade FILE          grade the record.json of a run again, with today's incidents
 
   --nodes 2|3|5   the size of the cluster (3)
   --steps N       how many steps (100); each takes about a minute
   --seed N        which steps (1)
   --pacemaker     run Debian's Pacemaker, and grade Systole's read-only commands beside it
+  --program FILE  use this systole instead of building one
+  --output DIR    where the files go (target/random/NAME, or beside the record)
   --print         only print the script
 
 A finding that is not in random/known-faults.list is an error. See docs/internals/random-test.md.";
@@ -32,6 +34,7 @@ fn main() -> ExitCode {
 fn run(words: &[&str]) -> Result<bool, String> {
     let (mut manager, mut nodes, mut steps, mut seed) = (Manager::Systole, 3, 100, 1);
     let (mut file, mut only_prints, mut words) = (None, false, words.iter().copied());
+    let (mut record, mut binary, mut output) = (None, None, None);
     while let Some(word) = words.next() {
         let mut value = || words.next().ok_or(format!("{word} needs a value"));
         match word {
@@ -39,12 +42,9 @@ fn run(words: &[&str]) -> Result<bool, String> {
                 println!("{HELP}");
                 return Ok(true);
             }
-            "--grade" => {
-                let file = value()?;
-                return random_test::grade(Path::new(file))
-                    .map(passes)
-                    .map_err(|error| format!("{file}: {error}"));
-            }
+            "--grade" => record = Some(value()?),
+            "--program" => binary = Some(std::path::absolute(value()?).map_err(|error| error.to_string())?),
+            "--output" => output = Some(Path::new(value()?)),
             "--pacemaker" => manager = Manager::Pacemaker,
             "--print" => only_prints = true,
             "--nodes" => {
@@ -61,6 +61,12 @@ fn run(words: &[&str]) -> Result<bool, String> {
             _ => file = Some(Path::new(word)),
         }
     }
+    let binary = || binary.map_or_else(|| program::binary(&workspace_root()), Ok);
+    if let Some(file) = record {
+        return random_test::grade(Path::new(file), &binary()?, output)
+            .map(passes)
+            .map_err(|error| format!("{file}: {error}"));
+    }
     let run =
         file.map_or_else(|| Ok(Run::of_seed(manager, seed, nodes, steps)), |it| Run::of_file(manager, it));
     let run = run.map_err(|error| error.to_string())?;
@@ -69,7 +75,7 @@ fn run(words: &[&str]) -> Result<bool, String> {
         return Ok(true);
     }
     test_support::packages::ready(&[])?;
-    run.play(&program::binary(&workspace_root())?).map(passes).map_err(|error| error.to_string())
+    run.play(&binary()?, output).map(passes).map_err(|error| error.to_string())
 }
 
 fn passes(differences: Vec<String>) -> bool {

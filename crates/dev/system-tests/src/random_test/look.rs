@@ -109,13 +109,16 @@ impl Driver<'_> {
         (self.last_change() < time).then_some(look)
     }
 
-    /// What is asked only of the repaired cluster.
-    pub fn examine(&self, step: &mut Played) {
+    pub fn ask_incidents(&self, step: &mut Played) {
         let since = step.period.from / 1000;
         let line =
             format!("timeout 120 systole incidents --all --json --since \"$(date -d @{since} '+%F %T')\"");
         step.incidents =
             self.ask_all(&self.nodes, &line).into_iter().map(|(node, it)| (node, json(&it))).collect();
+    }
+
+    /// What is asked only of the repaired cluster.
+    pub fn examine(&self, step: &mut Played) {
         // a change may be on its way
         for _ in 0..3 {
             step.cibs = self

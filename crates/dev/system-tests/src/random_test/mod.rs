@@ -4,6 +4,7 @@
 mod deck;
 pub mod directives;
 mod driver;
+mod files;
 mod look;
 mod observer;
 mod play;
@@ -84,16 +85,16 @@ impl Run {
     }
 
     /// Plays it with the packages of this program. Returns how its findings differ from the known faults.
-    pub fn play(&self, binary: &Path) -> io::Result<Vec<String>> {
+    pub fn play(&self, binary: &Path, output: Option<&Path>) -> io::Result<Vec<String>> {
         let known = known_faults()?;
-        let folder =
-            test_support::program::target(&test_support::workspace_root()).join("random").join(&self.name);
+        let folder = output.map_or_else(|| usual_folder(&self.name), Path::to_owned);
         fs::create_dir_all(&folder)?;
         let mut record = Record {
             name: self.name.clone(),
             manager: self.manager,
             truth: Default::default(),
             steps: Vec::new(),
+            from_files: Default::default(),
         };
         let report = |record: &Record| {
             let index = record.steps.len() - 1;
@@ -104,6 +105,7 @@ impl Run {
         if record.steps.is_empty() {
             return outcome.map(|()| Vec::new());
         }
+        record.from_files = files::incidents(&folder, binary, &record.truth.nodes, &folder)?;
         let differences = close(&record, &known);
         if outcome.is_err() || !differences.is_empty() {
             let option = if self.manager == Manager::Pacemaker { " --pacemaker" } else { "" };
@@ -126,13 +128,18 @@ pub fn scripts() -> io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// Grades the `record.json` of an earlier run again. Returns how its findings differ from the known faults.
-pub fn grade(file: &Path) -> io::Result<Vec<String>> {
-    let (record, known): (Record, _) = (serde_json::from_slice(&fs::read(file)?)?, known_faults()?);
-    for (index, step) in record.steps.iter().enumerate() {
-        println!("step {}: {}", index + 1, step.text);
-        print_findings(&case(&record, index), &record.grade_step(index), &known);
-    }
+fn usual_folder(name: &str) -> PathBuf {
+    test_support::program::target(&test_support::workspace_root()).join("random").join(name)
+}
+
+/// Grades the `record.json` of a run again, with the incidents that this program finds in the nodes' files. Returns how the findings
+/// differ from the known faults.
+pub fn grade(file: &Path, binary: &Path, output: Option<&Path>) -> io::Result<Vec<String>> {
+    let (mut record, known): (Record, _) = (serde_json::from_slice(&fs::read(file)?)?, known_faults()?);
+    let folder = file.parent().unwrap_or(file);
+    // they are from the program that ran on the nodes
+    record.steps.iter_mut().for_each(|it| it.incidents.clear());
+    record.from_files = files::incidents(folder, binary, &record.truth.nodes, output.unwrap_or(folder))?;
     Ok(close(&record, &known))
 }
 
@@ -154,10 +161,15 @@ fn print_findings(case: &str, grades: &Grades, known: &KnownFaults) {
     }
 }
 
-/// Prints the totals, and the lines that would list the new findings.
+/// Prints the findings, the totals, and the lines that would list the new findings.
 fn close(record: &Record, known: &KnownFaults) -> Vec<String> {
     let mut cases =
         Vec::from_iter((0..record.steps.len()).map(|it| (case(record, it), record.grade_step(it))));
+    for (index, (case, grades)) in cases.iter().enumerate().filter(|(_, it)| !it.1.findings.is_empty()) {
+        let step = &record.steps[index];
+        println!("step {}, from {} ms: {}", index + 1, step.period.from, step.text);
+        print_findings(case, grades, known);
+    }
     let whole = (record.name.clone(), record.grade_growth());
     print_findings(&whole.0, &whole.1, known);
     cases.push(whole);

@@ -11,12 +11,12 @@ use grader::{Kind, Span};
 use test_support::hosts::Containers;
 
 use super::driver::Driver;
+use super::files::Files;
 use super::look::json;
 use super::observer::{Browser, Observer, census};
 use super::record::{Played, Record};
 use super::script::{Deed, Event, Script, Step};
 use super::{epoch, now, setup};
-use crate::cluster::Cluster;
 use crate::reference::Writes;
 
 /// With its faults in place, a cluster may rightly wait for ever. Its statements are not taken then.
@@ -27,6 +27,11 @@ const ROLL_PATIENCE: Duration = Duration::from_secs(600);
 /// A shorter time without an answer is the client's own pace, in milliseconds.
 const WEB_PACE: u64 = 200;
 const DB_PACE: u64 = 500;
+
+/// The nodes are asked for their incidents in the first steps, and now and then later: each answer reads the whole past. All steps are
+/// graded from the nodes' files.
+const ASKED_STEPS: usize = 5;
+const ASKED_EVERY: usize = 25;
 
 struct Player<'a> {
     driver: Driver<'a>,
@@ -56,6 +61,7 @@ pub fn play(
         lost_before: BTreeSet::new(),
         since_look: Vec::new(),
     };
+    let mut files = Files::new(folder)?;
     let outcome = thread::scope(|scope| {
         scope.spawn(|| observer.watch(hosts, census));
         let outcome = player.begin().and_then(|()| {
@@ -64,9 +70,17 @@ pub fn play(
                 fs::write(folder.join("played.steps"), so_far.to_string())?;
                 println!("step {} of {}: {}", index + 1, script.steps.len(), step.text);
                 player.driver.say(&format!("step {}: {}", index + 1, step.text));
-                record.steps.push(player.step(step, &Browser::start(hosts, folder.join("browser.log"))?)?);
+                let asks = index < ASKED_STEPS || (index + 1) % ASKED_EVERY == 0;
+                record.steps.push(player.step(
+                    step,
+                    &Browser::start(hosts, folder.join("browser.log"))?,
+                    asks,
+                )?);
+                files.update(&player.driver, hosts)?;
                 record.truth = observer.truth().clone();
-                fs::write(folder.join("record.json"), serde_json::to_vec(record)?)?;
+                // it can be graded while the run goes on
+                fs::write(folder.join("record.new"), serde_json::to_vec(record)?)?;
+                fs::rename(folder.join("record.new"), folder.join("record.json"))?;
                 report(record);
                 Ok(())
             })
@@ -74,19 +88,12 @@ pub fn play(
         observer.close();
         outcome
     });
-    save_logs(&cluster, &setup::names(script.nodes), folder);
-    outcome
-}
-
-/// The journal of each host, and its manager's log and events.
-fn save_logs(cluster: &Cluster, nodes: &[String], folder: &Path) {
-    for node in nodes.iter().filter(|it| cluster.hosts.power_on(it).is_ok()) {
-        let line = "journalctl -o short-unix >/var/log/journal.txt; \
-                    tar -cz --ignore-failed-read /var/log/{journal.txt,pacemaker,corosync} /var/lib/{pacemaker,systole/events*}";
-        let _ = cluster
-            .output(node, line)
-            .and_then(|it| fs::write(folder.join(format!("{node}.tar.gz")), it.stdout));
+    if outcome.is_err() {
+        // for the diagnosis; the first error is the one to report
+        player.driver.nodes.iter().for_each(|it| _ = cluster.hosts.power_on(it));
+        let _ = files.update(&player.driver, hosts);
     }
+    outcome
 }
 
 impl Player<'_> {
@@ -101,7 +108,7 @@ impl Player<'_> {
         self.writes.run(&["resume"], |host, line| cluster.shell(host, line))
     }
 
-    fn step(&mut self, step: &Step, browser: &Browser) -> io::Result<Played> {
+    fn step(&mut self, step: &Step, browser: &Browser, asks_incidents: bool) -> io::Result<Played> {
         self.driver.wait(Duration::from_secs(5), |_| browser.answers().next().is_some())?;
         let mut played = Played::new(&step.text, now());
         step.events.iter().try_for_each(|event| self.event(event, &mut played))?;
@@ -117,6 +124,9 @@ impl Player<'_> {
         played.lost_writes.retain(|it| self.lost_before.insert(*it));
         self.since_look.push(false);
         self.look(&mut played, true)?;
+        if asks_incidents {
+            self.driver.ask_incidents(&mut played);
+        }
         self.driver.examine(&mut played);
         played.period.until = now();
         let (instant, time) = (Instant::now(), SystemTime::now());

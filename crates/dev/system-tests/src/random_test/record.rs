@@ -16,6 +16,9 @@ pub struct Record {
     pub manager: Manager,
     pub truth: Truth,
     pub steps: Vec<Played>,
+    /// By source, the incidents that a program has found in the files of the nodes.
+    #[serde(skip)]
+    pub from_files: BTreeMap<String, Value>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -97,6 +100,9 @@ impl Record {
             before = Some(look);
         }
         step.incidents.iter().for_each(|(node, incidents)| grader.incidents(node, incidents));
+        for (source, incidents) in &self.from_files {
+            grader.incidents(&format!("the files of {source}"), incidents);
+        }
         step.rolls.iter().for_each(|(node, time, report)| grader.roll(node, *time, report));
         grader.grades
     }
