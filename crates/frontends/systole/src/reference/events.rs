@@ -9,7 +9,8 @@ use serde_json::Value;
 use super::{code, codes, table};
 
 const EVENTS: &[(&str, &str)] = &[
-    ("view", "The membership or quorum changed."),
+    ("started", "This node's daemon has started."),
+    ("view", "The membership changed."),
     ("joined", "All members agreed on the DC and the CIB."),
     ("join_refused", "The cluster refused this node."),
     ("cib_changed", "A client changed the configuration or the status."),
@@ -43,7 +44,11 @@ const SAMPLE: &str = r#"{
     "probe": true, "through": "", "interval": 0, "status": 0, "exit_code": 0, "exit_reason": "", "executed": 0,
     "failed": false, "complete": true, "incomplete_actions": 0, "id": "", "target": "", "client": "", "owner": "",
     "executor": "", "devices": [], "state": "done", "at": 0, "merged_into": "", "survived": false, "how": "",
-    "other_end": "", "missing": [], "refused": true, "severity": "info", "text": "", "topic": "failover"
+    "other_end": "", "missing": [], "refused": true, "severity": "info", "text": "", "topic": "failover",
+    "started_ms": 0, "boot": "", "booted_ms": 0, "rebooted": true, "previous": "left", "last_alive_ms": 0,
+    "ends": [{"node": "", "how": "left"}], "starts": [{"node": "", "started_ms": 0, "previous": "left"}], "running": [],
+    "maintenance": true, "touched": [], "decisive": true, "changes": [], "triggers": [{"kind": "timer"}], "timeout": 0,
+    "nodes": [""], "promoted": true, "silent_ms": 0
 }"#;
 
 const INTRODUCTION: &str = "\
@@ -54,9 +59,35 @@ All values in `fields` are strings, and a list has one item per line. Fields tha
 The daemon's own messages have the kind `daemon`. An event of the kind `plan-input` names the `file` with the input of a `transition`.
 ";
 
+const DETAILS: &str = "\
+## Starts, ends and causes
+
+These fields exist since 0.5.0. Later releases may add values. In `ends`, `starts`, `running`, `changes` and `triggers`, each line is a
+JSON object.
+
+| field | content |
+| --- | --- |
+| `previous` | how the previous daemon ended: `left`, `replaced` by an upgrade, `failed` with an error, `abrupt` or `unknown`. After `abrupt`, `rebooted` says whether the host went down or only the daemon |
+| `last_alive_ms` | the previous daemon's last sign of life, which it writes every 10 s |
+| `ends` | for each lost `node`, `how` it went: `left`, `fenced`, only its `daemon`, or its `host`; and `last_heard_ms`, if known |
+| `starts` | the fields of `started` for each `node` whose daemon joins for the first time |
+| `running` | each working copy that the members know of: `resource`, `node`, `promoted`. Omitted above 2,000 |
+| `touched` | the changed resources, constraints, nodes and other sections. Omitted above 200 |
+| `changes` | up to 200 changes: `verb`, `resource`, `from`, `to`, `promoted`, `blocked`, `reason` and `cause` |
+| `cause` | what forces a change, also through a related resource: a `kind`, with `resource`, `node` and `name` where they apply. The kinds are `node_lost`, `failure`, `second_copy`, `fencing`, `shutdown`, `standby`, `no_quorum`, `disabled`, `removed` and `constraint` |
+| `triggers` | what led to the plan, in the same form: `membership`, `configuration`, `status`, `attribute`, `attributes_written`, `timer`, `quorum`, `no_quorum`, `cleanup`, `shutdown`, `fenced`, `fencing_failed`, `failure`, `found`, `connected`, `disconnected` |
+| `decisive` | the scheduler may read this attribute |
+| `topic` | beside `failover` and `evidence`: `silence`, `second_copy`, `quorum`, `no_quorum`, and for a remote node `connected`, `disconnected` and `connection_lost` |
+
+The last event of a daemon has `what` = `stopped`, with `exit_code`, `reason`, and an `end` like `previous`.
+";
+
 pub fn page() -> io::Result<String> {
     let rows: Vec<_> = names().iter().map(|what| row(what)).collect::<Result<_, _>>()?;
-    Ok(format!("{INTRODUCTION}\n{}", table(["`fields.what`", "`kind`", "meaning", "main fields"], rows)))
+    Ok(format!(
+        "{INTRODUCTION}\n{}\n{DETAILS}",
+        table(["`fields.what`", "`kind`", "meaning", "main fields"], rows)
+    ))
 }
 
 fn row(what: &str) -> io::Result<[String; 4]> {

@@ -95,7 +95,7 @@ fn requests_for(host: &Host, method: &str, path: &str) -> Vec<(String, Value)> {
     let post = |bodies: Vec<Value>| bodies.into_iter().map(|body| (path.to_owned(), body)).collect();
     match (method, path) {
         ("get", "/v1/status") => get(&["", "checks=true"]),
-        ("get", "/v1/rights" | "/v1/events/stored" | "/v1/attributes") => get(&[""]),
+        ("get", "/v1/rights" | "/v1/events/stored" | "/v1/events/cluster" | "/v1/attributes") => get(&[""]),
         ("get", "/v1/cib") => get(&["", "section=status", "xpath=//nvpair&no_children=true"]),
         ("get", "/v1/changes") => get(&["", "patches=true"]),
         ("get", "/v1/events") => get(&["after=0&no_follow=true"]),
