@@ -4,7 +4,6 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 use super::hosts::run;
 
@@ -81,13 +80,11 @@ pub enum Kind {
     Services,
 }
 
-/// Machines that boot at once make it once.
-static MAKING: Mutex<()> = Mutex::new(());
-
-/// The tree, made if it is not there.
-pub fn tree(kind: Kind) -> io::Result<PathBuf> {
-    let _making = MAKING.lock().unwrap_or_else(PoisonError::into_inner);
-    found_or_made(kind)
+/// Locks a tree against other threads and test programs: a second `apt-get` in it would fail.
+fn lock(tree: &Path) -> io::Result<fs::File> {
+    fs::create_dir_all(CACHE)?;
+    let file = fs::File::create(tree.with_extension("lock"))?;
+    file.lock().map(|()| file)
 }
 
 fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
@@ -119,7 +116,8 @@ fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
     fs::write(list, wanted)
 }
 
-fn found_or_made(kind: Kind) -> io::Result<PathBuf> {
+/// The tree, made if it is not there.
+pub fn tree(kind: Kind) -> io::Result<PathBuf> {
     let suite = match kind {
         Kind::Debian13 => "trixie".to_owned(),
         Kind::PacemakerOf(suite) => suite.to_owned(),
@@ -132,16 +130,15 @@ fn found_or_made(kind: Kind) -> io::Result<PathBuf> {
         Kind::Services => "services",
     };
     let tree = Path::new(CACHE).join(format!("{suite}-{name}-{EDITION}"));
+    let _lock = lock(&tree)?;
     if tree.is_dir() {
         return stock(kind, &tree).map(|()| tree);
     }
     println!("making a small Debian ({suite}) in {}", tree.display());
-    fs::create_dir_all(CACHE)?;
-    let partial = Path::new(CACHE).join(format!("{name}.{}", std::process::id()));
+    let partial = Path::new(CACHE).join(format!("{suite}-{name}.{}", std::process::id()));
     let made = make(kind, &suite, &partial.to_string_lossy()).and_then(|()| fs::rename(&partial, &tree));
-    // another run may have been faster
     let _ = fs::remove_dir_all(&partial);
-    made.or_else(|error| if tree.is_dir() { Ok(()) } else { Err(error) })?;
+    made?;
     stock(kind, &tree).map(|()| tree)
 }
 
@@ -153,16 +150,16 @@ fn make(kind: Kind, suite: &str, folder: &str) -> io::Result<()> {
             run("chroot", &[folder, "sh", "-c", FURNISH])
         }
         Kind::Pacemaker => {
-            run("cp", &["-a", &found_or_made(Kind::Fresh)?.to_string_lossy(), folder])?;
+            run("cp", &["-a", &tree(Kind::Fresh)?.to_string_lossy(), folder])?;
             run("chroot", &[folder, "sh", "-c", PACEMAKER])
         }
         Kind::PacemakerOf(_) => {
             make(Kind::Fresh, suite, folder)?;
             run("chroot", &[folder, "sh", "-c", PACEMAKER])
         }
-        Kind::Services => run("cp", &["-a", &found_or_made(Kind::Fresh)?.to_string_lossy(), folder]),
+        Kind::Services => run("cp", &["-a", &tree(Kind::Fresh)?.to_string_lossy(), folder]),
         Kind::Database(package) => {
-            run("cp", &["-a", &found_or_made(Kind::Fresh)?.to_string_lossy(), folder])?;
+            run("cp", &["-a", &tree(Kind::Fresh)?.to_string_lossy(), folder])?;
             let proc = format!("--mount-proc={folder}/proc");
             run("unshare", &["-mpf", &proc, "chroot", folder, "sh", "-c", INSTALL, "install", package])
         }
