@@ -102,10 +102,11 @@ attribute_is() { diff <(echo "$2=$3") <(echo "$2=$(crm_attribute -N "$1" -l rebo
 fail_count_is() { diff <(echo "$2 failed $3 times") <(echo "$2 failed $(crm_failcount -N "$1" -r "$2" -G -q) times"); }
 
 # helpers_named TEXT: prints the command lines that 'pgrep -f' would find, except those of test agents and of the test's own shell.
+# While an agent exits or calls exec, 'ps' shows only its name, in brackets.
 helpers_named() {
     local commands
     commands=$(ps -eww -o args=)
-    awk -v text="$1" 'index($0, text) && !/shell\/all\.sh/ && !/^\/bin\/bash \/usr\/lib\/ocf\//' <<<"$commands"
+    awk -v text="$1" 'index($0, text) && !/shell\/all\.sh/ && !/^\/bin\/bash \/usr\/lib\/ocf\// && !/^\[gated\]/' <<<"$commands"
 }
 
 # crash_and_recover RESOURCE: a 'gated' service of this node ends. The cluster restarts it here.
