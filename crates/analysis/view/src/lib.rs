@@ -4,6 +4,7 @@
 
 pub mod board;
 pub mod checkup;
+pub mod events;
 pub mod health;
 pub mod incidents;
 pub mod markup;

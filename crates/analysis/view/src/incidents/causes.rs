@@ -1,86 +1,84 @@
-//! First causes and plans in words.
+//! Which of the recent causes explains a change, where the record does not say.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
-use api::Event;
+use super::record::{Change, Verb};
+use super::{Context, Incident, Kind};
 
-use super::decisions::subject;
-use super::{Context, Fields};
-use crate::preview::duration;
-
-pub(super) fn is_cleanup(attribute: &Event) -> bool {
-    attribute.field("name").starts_with("fail-count-") && attribute.field("value").is_empty()
+/// An incident, with what it concerns.
+#[derive(Default)]
+pub(super) struct Cause {
+    pub incident: Incident,
+    pub nodes: BTreeSet<String>,
+    /// Primitives, and the ids of changed groups and constraints.
+    pub resources: BTreeSet<String>,
+    /// The resources that the cluster has changed because of it.
+    pub affected: BTreeSet<String>,
+    /// The families of both.
+    pub families: BTreeSet<Option<usize>>,
+    /// The services on its nodes while those were lost.
+    pub out_of_sight: BTreeSet<String>,
+    /// The last sign of life before it, and its latest step.
+    pub first_ms: u64,
+    pub last_ms: u64,
+    /// The cluster has made a decision since.
+    pub is_considered: bool,
+    /// What its title says about its nodes.
+    pub predicate: Option<super::words::Predicate>,
 }
 
-pub(super) fn attribute(event: &Event) -> String {
-    let (name, node) = (event.field("name"), event.field("node"));
-    if is_cleanup(event) {
-        let id = name.trim_start_matches("fail-count-").split('#').next().unwrap_or_default();
-        return format!("the failures of {id} on {node} were cleared");
-    }
-    let before = Some(event.field("before")).filter(|it| !it.is_empty()).map(|it| format!(" from {it}"));
-    match event.field("value") {
-        "" => format!("the attribute {name} of {node} was removed"),
-        value => format!("the attribute {name} of {node} changed{} to {value}", before.unwrap_or_default()),
-    }
+/// How a cause bears on a change; the weakest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Link {
+    /// It is the only news, and may concern anything.
+    Timing,
+    /// The destination has joined, or its settings have changed.
+    Destination,
+    /// A setting of a related resource has changed, or an attribute of the origin.
+    NearbySetting,
+    /// A related resource has failed, or is being changed.
+    Family,
+    /// The cluster is already changing this resource because of it.
+    Sequel,
+    /// A setting of this resource or of its node has just changed.
+    Setting,
+    /// The resource is to stop for lack of quorum, or to start after an outage.
+    State,
+    /// The origin is lost or leaving.
+    Origin,
+    /// This copy has failed.
+    Failure,
 }
 
-pub(super) fn failure(event: &Event) -> String {
-    let words = Some(event.field("exit_reason")).filter(|it| !it.is_empty());
-    let reason = match (words, event.field("status")) {
-        _ if event.has_timed_out() => {
-            // that of the cluster says the same
-            let own = words.filter(|it| !it.contains("did not complete")).map(|it| format!(", {it}"));
-            let after = Some(event.number("executed"))
-                .filter(|it| *it > 0)
-                .map(|it| format!(" after {}", duration(it)));
-            format!("timed out{}{}", after.unwrap_or_default(), own.unwrap_or_default())
+impl Cause {
+    pub fn affect(&mut self, id: &str, context: &Context) {
+        if !id.is_empty() && self.affected.insert(id.to_owned()) {
+            self.families.insert(context.family(id));
         }
-        (Some(words), _) => words.to_owned(),
-        (None, "Done" | "") => {
-            crate::status::words::result(event.number("exit_code").cast_signed()).to_lowercase()
-        }
-        (None, status) => status.to_lowercase(),
-    };
-    let alarm =
-        Some(event.field("why")).filter(|it| !it.is_empty()).map(|it| format!("{it}; ")).unwrap_or_default();
-    format!(
-        "{} failed on {} ({alarm}{}: {reason})",
-        event.resource(),
-        event.field("node"),
-        event.field("action")
-    )
-}
-
-/// What a plan does to services. Systole records single actions, so a stop and a start become one move.
-pub(super) fn changes(plan: &Event, context: &Context) -> Vec<String> {
-    let is_routine = |line: &&str| {
-        let mut words = line.split(' ');
-        matches!(
-            words.next(),
-            Some("monitor" | "probe" | "cancel" | "notify" | "warning:" | "clear_failcount" | "shut")
-        ) || words.next().is_some_and(|id| context.fence_devices.contains(id))
-    };
-    let lines = Vec::from_iter(plan.field("summary").lines().filter(|it| !is_routine(it)));
-    if context.is_pacemaker {
-        return lines.into_iter().map(str::to_owned).collect();
     }
-    let place = |line, verb| subject(line).strip_prefix(verb).and_then(|it: &str| it.split_once(" on "));
-    let [stops, starts] =
-        ["stop ", "start "].map(|verb| BTreeMap::from_iter(lines.iter().filter_map(|it| place(it, verb))));
-    let is_noise = |it: &&str| {
-        it.is_empty() || ["fail-count-", "last-failure-", "were written"].iter().any(|word| it.contains(word))
-    };
-    let mut reason = plan.field("why").split("; ").find(|it| !is_noise(it)).map(|it| format!(" ({it})"));
-    let merged = lines.iter().filter_map(|line| match (place(line, "stop "), place(line, "start ")) {
-        (Some((id, node)), _) if starts.contains_key(id) && stops[id] == node => None,
-        (_, Some((id, to))) if stops.get(id) == Some(&to) => Some(format!("restart {id} on {to}")),
-        (_, Some((id, to))) if stops.contains_key(id) && starts[id] == to => {
-            Some(format!("move {id} from {} to {to}", stops[id]))
+
+    /// The links that follow from the state of nodes and services are the reader's.
+    pub fn link(&self, change: &Change, context: &Context) -> Option<Link> {
+        let (kind, id, is_new) = (self.incident.kind, &change.resource, !self.is_considered);
+        let (is_named, is_origin) = (self.resources.contains(id), self.nodes.contains(&change.from));
+        let is_fault = matches!(kind, Kind::Failure | Kind::SecondCopy);
+        // the connection of a remote node has the node's name
+        let is_connection = is_fault && self.resources.contains(&change.from);
+        if change.verb == Verb::Fence {
+            return (is_connection || is_fault && is_origin).then_some(Link::Family);
         }
-        _ => Some((*line).to_owned()),
-    });
-    merged
-        .map(|line| if line.contains(" (") { line } else { line + &reason.take().unwrap_or_default() })
-        .collect()
+        let is_setting = matches!(kind, Kind::Change | Kind::Attribute | Kind::Request);
+        let is_related = self.families.contains(&context.family(id));
+        let is_general = self.resources.is_empty();
+        let links = [
+            (Link::Failure, is_connection || is_fault && is_named && is_origin),
+            (Link::Setting, kind == Kind::Change && is_new && (is_named || is_origin)),
+            (Link::Sequel, self.incident.open && self.affected.contains(id)),
+            (Link::Family, is_related && (is_fault || self.incident.open)),
+            (Link::NearbySetting, is_setting && (is_related || is_general && is_origin)),
+            (Link::Destination, (is_setting || kind == Kind::Join) && is_general && self.nodes.contains(&change.to)),
+            (Link::Timing, is_new && is_general && (is_setting && self.nodes.is_empty() || kind == Kind::Join && change.from.is_empty())),
+        ];
+        links.into_iter().find(|it| it.1).map(|it| it.0)
+    }
 }

@@ -1,36 +1,37 @@
 //! What the scheduler decides for one input, with the reasons in words.
 
+use std::collections::BTreeMap;
+
 use cib::Cib;
 use cib::iso8601::Clock;
 use scheduler::actions::summary::{ResourceChange, Verb};
 use scheduler::model::{Model, PlanOptions};
 
+use super::record::{self, Change};
 use crate::why::{self, Cause, NodeWhy};
 
 /// So many resources get a reason that takes a run of the scheduler.
 const EXPLAINED: usize = 6;
+
+/// Of one service.
+const MAX_OBSTACLES: usize = 3;
 
 /// Reports hide passwords, which must not look like a change.
 pub fn model(cib: &Cib, now: Clock) -> Model<'_> {
     scheduler::state::build(cib, now, PlanOptions { sanitized_input: true, ..PlanOptions::default() })
 }
 
-/// One line for each change of a model that is scheduled, with a short reason.
-pub fn in_brief(model: &Model<'_>) -> Vec<String> {
-    lines(model, |_| None)
-}
-
-/// A line without its reason.
-pub fn subject(line: &str) -> &str {
-    line.split(" (").next().unwrap_or(line)
+/// Each change of a model that is scheduled, with a short reason.
+pub fn in_brief(model: &Model<'_>) -> Vec<Change> {
+    changes(model, |_| None)
 }
 
 /// The same as [`in_brief`], with what keeps each resource from staying where it is. Also gives the first such reason.
-pub fn explained(cib: &Cib, now: Clock) -> (Vec<String>, Option<String>) {
+pub fn explained(cib: &Cib, now: Clock) -> (Vec<Change>, Option<String>) {
     let mut model = model(cib, now);
     scheduler::schedule(&mut model);
     let (mut left, mut first) = (0..EXPLAINED, None);
-    let all = lines(&model, |change| {
+    let all = changes(&model, |change| {
         let reason = of_node(&model, change).or_else(|| {
             let is_pushed = matches!(change.verb, Verb::Move | Verb::Migrate | Verb::Stop);
             let origin = change.origin.filter(|_| is_pushed && left.next().is_some())?;
@@ -85,17 +86,18 @@ fn of_scores(cib: &Cib, now: Clock, id: &str, origin: &str) -> Option<String> {
     )
 }
 
-fn lines(model: &Model<'_>, mut explain: impl FnMut(&ResourceChange) -> Option<String>) -> Vec<String> {
+fn changes(model: &Model<'_>, mut explain: impl FnMut(&ResourceChange) -> Option<String>) -> Vec<Change> {
     let summary = &model.actions_extra.summary;
-    let name = |node: Option<_>| node.map_or("", |it| &*model.nodes[it].name);
-    let fences = summary.nodes.iter().map(|it| format!("fence {} ({})", name(Some(it.node)), it.reason));
+    let name = |node: Option<_>| node.map_or("", |it| &*model.nodes[it].name).to_owned();
+    let fences = summary.nodes.iter().filter(|it| model.nodes[it.node].unclean || model.nodes[it.node].is_guest()).map(|it| Change {
+        verb: record::Verb::Fence,
+        from: name(Some(it.node)),
+        reason: it.reason.to_string(),
+        ..Change::default()
+    });
     let services = summary.resources.iter().filter(|it| !model.resources[it.resource].is_fence_device);
-    let changes = services.map(|it| {
-        let (verb, id) = (it.verb.name().to_lowercase(), cib::base_name(&model.resources[it.resource].id));
-        let place = match (name(it.origin), name(it.destination)) {
-            (from, to) if from.is_empty() || to.is_empty() || from == to => format!("on {}", from.max(to)),
-            (from, to) => format!("from {from} to {to}"),
-        };
+    let changes = services.filter_map(|it| {
+        let resource = &model.resources[it.resource];
         let usual = match it.verb {
             Verb::Recover => Some("it has failed".to_owned()),
             Verb::Promote => Some("it has the best promotion score".to_owned()),
@@ -105,8 +107,32 @@ fn lines(model: &Model<'_>, mut explain: impl FnMut(&ResourceChange) -> Option<S
             .or_else(|| of_node(model, it))
             .or_else(|| it.reason.as_ref().map(ToString::to_string))
             .or(usual);
-        let reason = reason.map(|it| format!(" ({it})")).unwrap_or_default();
-        format!("{verb} {id} {place}{reason}{}", if it.blocked { ", which is blocked" } else { "" })
+        Some(Change {
+            verb: record::Verb::parse(it.verb.name())?,
+            resource: cib::base_name(&resource.id).to_owned(),
+            from: name(it.origin),
+            to: name(it.destination),
+            reason: reason.unwrap_or_default(),
+            is_blocked: it.blocked,
+            was_promoted: resource.current_role == cib::value::Role::Promoted,
+            blame: None,
+        })
     });
     fences.chain(changes).collect()
+}
+
+/// What keeps each service from running, or from being promoted, after the plan for this CIB.
+pub fn obstacles(cib: &Cib, now: Clock) -> BTreeMap<String, String> {
+    let mut all = BTreeMap::new();
+    let mut shortcomings = why::shortcomings(cib, now, &why::Facts::default());
+    // a replica that is not promoted says more than an instance without a node
+    shortcomings.sort_by_key(|it| it.shortfall != why::Shortfall::NotPromoted);
+    for it in shortcomings {
+        let known = it.obstacles.iter().filter(|it| !it.is_surplus() && !matches!(it.cause, Cause::Unexplained { .. }));
+        let reasons = Vec::from_iter(known.take(MAX_OBSTACLES).map(why::Obstacle::short));
+        if !reasons.is_empty() {
+            all.entry(cib::base_name(&it.name).to_owned()).or_insert_with(|| reasons.join("; "));
+        }
+    }
+    all
 }

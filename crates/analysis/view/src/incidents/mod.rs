@@ -1,34 +1,42 @@
-//! Events as incidents: a first cause, all that the cluster did until it was idle again, and how long services were down.
+//! Incidents: a cause, what the cluster did about it, and how long services were down.
 //!
-//! The events are Systole's own, or were reconstructed from Pacemaker's scheduler inputs and logs.
+//! The input is a [`record::Record`], made from Systole's events ([`own`]) or from Pacemaker's logs and inputs. The rules:
+//!
+//! - A copy of a service is up only while something shows it, and down only once something shows that (`copies`).
+//! - An outage is the time between two copies, as a range. A gap of the record adds nothing to its lower limit (`outages`).
+//! - Each change of a decision has its own cause, and an outage has the cause that ended the last copy (`causes`).
+//! - Advice needs a fact that supports it (`advice`).
 
+mod advice;
 mod causes;
 mod context;
+mod copies;
 pub mod decisions;
-mod fields;
+mod evidence;
+mod journal;
+mod monitoring;
 mod outages;
-mod prevention;
+pub mod own;
 mod reader;
+pub mod record;
+mod settings;
 #[cfg(test)]
 mod tests;
+mod words;
 
-use api::Event;
 use serde::Serialize;
 
-pub use context::{Context, places};
-pub use fields::{Fields, event, from_text};
+pub use context::{Context, seen};
+pub use journal::journal;
 pub use outages::Outage;
 pub use reader::incidents;
+use record::{Change, Quote};
+pub use settings::configured;
+pub use words::where_to_ask;
 
-/// Steps of one incident that are listed, and changes of one decision.
+/// Steps of one incident that are listed, and lines of any other list.
 const MAX_STEPS: usize = 200;
-const MAX_CHANGES: usize = 12;
-
-/// An attribute that changed at most so many milliseconds before a plan has caused it.
-const ATTRIBUTE_DELAY: u64 = 60_000;
-
-/// The cause of an incident whose beginning the source does not have.
-pub const UNKNOWN: &str = "the cause is unknown, because the source begins here";
+const MAX_LINES: usize = 12;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -37,8 +45,11 @@ pub enum Kind {
     Failure,
     LostNode,
     Split,
-    /// Somebody asked for it.
+    /// A fencing that follows no failure on record.
     Fencing,
+    SecondCopy,
+    /// Of a daemon, while its host kept running.
+    Restart,
     Attribute,
     Change,
     Shutdown,
@@ -57,7 +68,7 @@ pub struct Incident {
     pub failure: bool,
     /// The cluster has not become idle since.
     pub open: bool,
-    /// What an agent was waiting for, or a unit's last log lines.
+    /// Lines of logs, and what an agent was waiting for.
     pub evidence: Vec<String>,
     pub steps: Vec<Step>,
     /// Steps beyond those that are listed.
@@ -66,8 +77,10 @@ pub struct Incident {
     pub prevention: Vec<String>,
     /// The time of its first plan, by which plans are addressed.
     pub plan: Option<u64>,
-    #[serde(skip)]
-    node: String,
+    /// The same as `evidence`, with the origin of each line.
+    pub quotes: Vec<Quote>,
+    /// What the source does not show about it.
+    pub unknown: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -81,20 +94,18 @@ pub struct Step {
     /// Of a decision: a line for each change, in the order in which they are made.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<String>,
+    #[serde(skip)]
+    pub decided: Vec<Change>,
 }
 
 impl Step {
     /// Makes it a decision with these changes.
-    pub fn decide(&mut self, mut changes: Vec<String>, mask: &cib::mask::Mask) {
-        let phases = ["fence", "demote", "stop", "migrate", "recover", "restart", "move", "start", "promote"];
-        changes.sort_by_key(|line| phases.iter().position(|it| line.starts_with(it)).unwrap_or(phases.len()));
-        let more = changes.len().checked_sub(MAX_CHANGES + 1).map(|it| format!("and {} more", it + 1));
-        self.set_changes(changes.into_iter().take(MAX_CHANGES).chain(more).collect(), mask);
-    }
-
-    pub fn set_changes(&mut self, changes: Vec<String>, mask: &cib::mask::Mask) {
-        self.changes = changes.iter().map(|it| mask.text(it)).collect();
+    pub fn decide(&mut self, mut changes: Vec<Change>, mask: &cib::mask::Mask) {
+        changes.sort_by_key(|it| it.verb);
+        let more = changes.len().checked_sub(MAX_LINES + 1).map(|it| format!("and {} more", it + 1));
+        self.changes = changes.iter().take(MAX_LINES).map(|it| mask.text(&it.to_string())).chain(more).collect();
         self.text = format!("decided: {}", self.changes.join("; "));
+        self.decided = changes;
     }
 }
 
@@ -106,14 +117,17 @@ impl Incident {
         self.time_ms <= *period.end() && end >= Some(*period.start())
     }
 
-    fn is_join_before(&self, plan: &Event) -> bool {
-        self.kind == Kind::Join && self.steps.is_empty() && self.time_ms + ATTRIBUTE_DELAY >= plan.time_ms
-    }
-
     fn push(&mut self, step: Step) {
         match self.steps.len() < MAX_STEPS {
             true => self.steps.push(step),
             false => self.more += 1,
         }
+    }
+}
+
+/// Adds a line to a short list, unless it is there.
+fn add_line(lines: &mut Vec<String>, line: String) {
+    if lines.len() < MAX_LINES && !lines.contains(&line) {
+        lines.push(line);
     }
 }

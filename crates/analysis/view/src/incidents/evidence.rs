@@ -1,0 +1,60 @@
+//! Gives each quoted line to the incident that it is about.
+
+use super::causes::Cause;
+use super::record::Quote;
+use super::{Context, Kind, MAX_LINES, add_line};
+
+/// A line may be so many milliseconds older than the first sign of a failure, or newer than the last.
+const BEFORE: u64 = 60_000;
+const AFTER: u64 = 5000;
+
+/// So many incidents before and after a line are considered.
+const NEIGHBOURS: usize = 50;
+
+/// `causes` are sorted by time. Of too many lines, the nearest to a failure are kept.
+pub(super) fn attach(causes: &mut [Cause], quotes: &[Quote], context: &Context) {
+    let mut found = Vec::from_iter(quotes.iter().filter_map(|quote| {
+        let next = causes.partition_point(|it| it.incident.time_ms < quote.time_ms);
+        let near = next.saturating_sub(NEIGHBOURS)..causes.len().min(next + NEIGHBOURS);
+        let own = near.filter(|it| is_about(quote, &causes[*it]));
+        Some((own.filter_map(|it| Some((distance(quote, &causes[it])?, it))).min()?, quote))
+    }));
+    found.sort_by_key(|it| it.0);
+    for ((_, index), quote) in found {
+        let (quotes, text) = (&mut causes[index].incident.quotes, context.mask.text(&quote.text));
+        if quotes.len() < MAX_LINES && !quotes.iter().any(|it| it.text == text) {
+            quotes.push(Quote { text, ..quote.clone() });
+        }
+    }
+    for incident in causes.iter_mut().map(|it| &mut it.incident) {
+        incident.quotes.sort_by_key(|it| (it.time_ms, it.line));
+        incident.evidence = incident.quotes.iter().map(in_words).collect();
+        incident.quotes.iter().filter_map(|it| it.advice.clone()).for_each(|it| add_line(&mut incident.prevention, it));
+    }
+}
+
+fn is_about(quote: &Quote, cause: &Cause) -> bool {
+    let is_there = quote.node.is_empty() || cause.nodes.contains(&quote.node);
+    let is_unplanned = cause.incident.failure || matches!(cause.incident.kind, Kind::Attribute | Kind::Other);
+    is_unplanned
+        && match &quote.resource {
+            Some(id) => cause.resources.contains(id) || is_there && cause.affected.contains(id),
+            None => is_there,
+        }
+}
+
+/// To the cause or the nearest failed step; `None` if that is too far.
+fn distance(quote: &Quote, cause: &Cause) -> Option<u64> {
+    let steps = cause.incident.steps.iter().filter(|it| it.failure).map(|it| (it.time_ms, it.time_ms));
+    let distances = steps.chain([(cause.first_ms, cause.incident.time_ms)]).filter_map(|(from, to)| {
+        let (early, late) = (from.saturating_sub(quote.time_ms), quote.time_ms.saturating_sub(to));
+        (early <= BEFORE && late <= AFTER).then_some(early.max(late))
+    });
+    distances.min()
+}
+
+fn in_words(quote: &Quote) -> String {
+    let place = quote.file.as_ref().map(|file| quote.line.map_or_else(|| file.clone(), |line| format!("{file}:{line}")));
+    let parts = [place.as_deref().unwrap_or_default(), &quote.program, &quote.text];
+    Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty())).join(": ")
+}

@@ -1,0 +1,151 @@
+//! Results of operations, and what they show about copies.
+
+use super::Reader;
+use crate::incidents::copies::End;
+use crate::incidents::record::{Change, Failure, Operation, Outcome, Verb};
+use crate::incidents::{Kind, advice, words};
+use crate::preview::duration;
+
+/// An agent's exit codes for a resource that is running, and for one that is promoted.
+const RUNNING: i32 = 0;
+const PROMOTED: i32 = 8;
+
+impl<'r> Reader<'r> {
+    pub(super) fn operation(&mut self, it: &'r Operation, earliest: u64) {
+        let began = it.began_ms.unwrap_or(earliest).min(earliest);
+        let is_service = !self.context.fence_devices.contains(&it.resource);
+        match &it.outcome {
+            Outcome::Failed(failure) => {
+                let index = self.failed(it, failure);
+                if is_service {
+                    self.follow_failure(it, failure, began, index);
+                }
+            }
+            _ if !is_service => {}
+            _ if it.action == "monitor" => self.monitored(it, began),
+            _ => self.succeeded(it, began),
+        }
+    }
+
+    fn monitored(&mut self, it: &'r Operation, began: u64) {
+        let (id, node) = (&*it.resource, &*it.node);
+        match (&it.outcome, self.promotable.contains(id)) {
+            (Outcome::FoundPromoted, _) | (Outcome::Ok, false) => self.copies.found(id, node, self.now),
+            // the result of a replica's monitor can arrive after the promotion
+            (Outcome::Ok, true) if it.interval_ms != Some(0) => {}
+            _ => self.copies.missing(id, node, self.now, self.last_check(it, began)),
+        }
+    }
+
+    fn succeeded(&mut self, it: &'r Operation, began: u64) {
+        let Some((verb, text)) = words::success(it) else { return };
+        let (id, node, is_promotable) = (&*it.resource, &*it.node, self.promotable.contains(&*it.resource));
+        let is_end = matches!(verb, Verb::Stop | Verb::Demote);
+        let index = self.decided_by(it).unwrap_or_else(|| {
+            let [from, to] = if is_end { [node, ""] } else { ["", node] }.map(str::to_owned);
+            self.cause_of(&Change { verb, resource: id.to_owned(), from, to, ..Change::default() })
+        });
+        self.affect(index, id);
+        self.step(index, &text, false);
+        match (verb, is_promotable) {
+            (Verb::Start, false) | (Verb::Promote, _) => {
+                if self.causes[index].incident.failure && !self.copies.is_known(id) {
+                    self.admit(index, format!("where {id} ran before, and so its downtime"));
+                }
+                self.copies.started(id, node, began, self.now);
+            }
+            (Verb::Start, true) => self.copies.missing(id, node, began, None),
+            (Verb::Migrate, false) => self.copies.found(id, node, began),
+            (Verb::Stop | Verb::Demote, _) => {
+                if verb == Verb::Demote || !is_promotable {
+                    self.copies.presumed(id, node, self.now);
+                }
+                self.copies.end(id, node, End::certain(Some(began), self.now, Some(index)));
+            }
+            _ => {}
+        }
+        if verb == Verb::Start && self.context.remotes.contains(id) {
+            self.joined(id);
+        }
+        let is_complete = |change: &Change| match change.verb {
+            Verb::Recover | Verb::Restart | Verb::Move => verb == if change.was_promoted { Verb::Promote } else { Verb::Start },
+            planned => planned == verb,
+        };
+        self.decided.get_mut(id).into_iter().for_each(|all| all.retain(|it| !is_complete(it.0) || it.0.nodes().1 != node));
+    }
+
+    /// The incident of the decision that an operation carries out.
+    fn decided_by(&self, it: &Operation) -> Option<usize> {
+        let mut all = self.decided.get(&*it.resource)?.iter();
+        match &*it.action {
+            "monitor" => None,
+            "stop" | "demote" => all.find(|(change, _)| change.verb < Verb::Start && change.nodes().0 == it.node),
+            _ => all.rfind(|(change, _)| change.nodes().1 == it.node),
+        }
+        .map(|it| it.1)
+    }
+
+    /// A failure during a recovery is a step of it. Any other begins an incident.
+    fn failed(&mut self, it: &'r Operation, failure: &Failure) -> usize {
+        let (id, node, text) = (&*it.resource, &*it.node, words::failure(it, failure));
+        let is_news = it.action == "monitor" && self.copies.runs_on(id, node);
+        let recovery = self.decided_by(it).filter(|it| self.causes[*it].incident.failure).or_else(|| {
+            self.find(|it| it.incident.failure && it.resources.contains(id)).filter(|_| !is_news)
+        });
+        recovery.into_iter().for_each(|index| self.step(index, &text, true));
+        let index = recovery.unwrap_or_else(|| self.begin(Kind::Failure, &text, [id], Some(node)));
+        self.causes[index].resources.insert(id.to_owned());
+        self.affect(index, id);
+        self.decided.remove(id);
+        self.advise(index, advice::of_failure(it, failure, self.context));
+        if it.action == "stop" {
+            self.node(node).failed_stop = Some((id, index));
+        }
+        index
+    }
+
+    fn follow_failure(&mut self, it: &'r Operation, failure: &Failure, began: u64, index: usize) {
+        let (id, node, is_promotable) = (&*it.resource, &*it.node, self.promotable.contains(&*it.resource));
+        let serving = if is_promotable { PROMOTED } else { RUNNING };
+        match &*it.action {
+            "monitor" if failure.exit_code == Some(serving) => self.copies.found(id, node, self.now),
+            "monitor" if it.interval_ms == Some(0) => {}
+            "monitor" => {
+                if failure.was_promoted || !is_promotable {
+                    self.copies.presumed(id, node, self.now);
+                }
+                let alarm = failure.alarm.as_ref().map(|it| it.0);
+                let last_checked = alarm.or_else(|| self.last_check(it, began));
+                let end = End { last_checked, ..End::certain(last_checked, alarm.unwrap_or(self.now), Some(index)) };
+                self.copies.end(id, node, end);
+                self.causes[index].first_ms = self.causes[index].first_ms.min(last_checked.unwrap_or(began));
+                if let Some(since) = self.copies.monitoring.maintenance_before(id, node, began).filter(|_| alarm.is_none()) {
+                    let length = duration(self.now.saturating_sub(since));
+                    self.admit(index, format!("when {id} failed: maintenance mode had turned its monitor off {length} earlier"));
+                }
+            }
+            "stop" | "demote" => self.copies.doubt(id, node, End::possible(Some(began), self.now, Some(index))),
+            "start" | "promote" => self.copies.missing(id, node, self.now, None),
+            _ => {}
+        }
+    }
+
+    /// When the monitor before this one found it running.
+    fn last_check(&self, it: &Operation, began: u64) -> Option<u64> {
+        let configured = || self.context.services.get(&it.resource)?.interval_ms;
+        let interval = it.interval_ms.filter(|it| *it > 0).or_else(configured)?;
+        Some(self.copies.monitoring.last_check(&it.resource, &it.node, began, interval))
+    }
+
+    pub(super) fn second_copy(&mut self, id: &'r str, nodes: &[String]) {
+        let same = self.doubled.get(id).copied();
+        if same.is_none_or(|it| !self.recent.contains(&it) && self.causes[it].incident.plan.is_some()) {
+            let index = self.begin(Kind::SecondCopy, &words::second_copy(id, nodes), [id], None);
+            let places = self.copies.places(id).into_iter().map(str::to_owned);
+            self.causes[index].nodes.extend(places.chain(nodes.iter().cloned()));
+            self.advise(index, [advice::of_second_copy(id)]);
+            self.decided.remove(id);
+            self.doubled.insert(id, index);
+        }
+    }
+}
