@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use tokio::sync::watch;
-use view::incidents::Fields;
+use view::events::Data;
 
 use crate::cluster::{Cluster, Way};
 
@@ -39,13 +39,11 @@ pub struct Outcome {
 
 impl Outcome {
     fn of(event: &api::Event) -> Option<Outcome> {
-        let state = match (event.what(), event.field("action")) {
-            ("operation_done", _) if event.has_failed() => "failed",
-            ("operation_done", "start") => "started",
-            ("operation_done", "stop") => "stopped",
+        let Data::Operation(it) = Data::of(event) else { return None };
+let state = match it.action { _ if it.has_failed => "failed", "start" => "started", "stop" => "stopped",
             _ => return None,
         };
-        let [resource, node] = [event.resource(), event.field("node")].map(str::to_owned);
+        let [resource, node] = [it.resource, it.node].map(str::to_owned);
         Some(Outcome { journal: event.node.clone(), sequence: event.sequence, resource, node, state })
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use api::{Event, EventQuery, Severity};
 use client::Client;
 use commands::Problem;
-use view::incidents::Fields;
+use view::events::Data;
 
 /// Oldest first.
 pub type Events = Arc<Vec<Arc<Event>>>;
@@ -32,7 +32,7 @@ impl Journal {
         let has_news = self.run == run && self.last < live.last_event;
         let mut new = if has_news { after(connect()?, self.last)? } else { Vec::new() };
         let mut last = new.last().map_or(self.last, |event| event.sequence);
-        if self.run != run || new.iter().any(|it| it.is("events_received")) {
+        if self.run != run || new.iter().any(|it| Data::of(it) == Data::EventsReceived) {
             (new, last) = connect()?.past_events()?;
             *self = Journal { run, ..Journal::default() };
         }
@@ -48,7 +48,7 @@ impl Journal {
         let wanted = new.into_iter().filter(|it| it.severity > Severity::Debug || it.kind == "plan-input");
         events.extend(wanted.map(Arc::new));
         if events.len() > MAX_EVENTS {
-            events.retain(|event| !event.is_routine());
+            events.retain(|event| !Data::of(event).is_routine());
             events.drain(..events.len().saturating_sub(MAX_EVENTS * 3 / 4));
         }
     }

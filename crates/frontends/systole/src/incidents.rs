@@ -1,15 +1,16 @@
 //! `systole incidents`: what happened, why, and how long services were down (`docs/operate/incidents.md`).
 
+mod print;
+
 use std::process::ExitCode;
 
 use client::Client;
-use commands::colour::{self, Colour};
 use commands::past::report::{self, Report};
 use commands::past::{self, Past};
 use commands::source::{Kind, Source, open_report};
 use commands::{Cause, Problem, clock, exit, pacemaker, plain};
-use view::incidents::{Incident, Outage};
 
+use self::print::moment;
 use crate::format::{Format, Saved};
 
 /// So many of the newest decisions get full reasons.
@@ -61,15 +62,18 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
     });
     drop(progress);
     let from = past.events.first().map(|it| it.time_ms);
-    if arguments.format.is_json() {
+    let gaps = past.record.gaps.iter().filter(|it| it.from_ms <= *period.end() && it.to_ms >= *period.start());
+let gaps = Vec::from_iter(gaps.filter(|it| !it.is_cluster_down));
+let unknown = [print::gaps(&gaps), past.unknown.clone()].concat();
+if arguments.format.is_json() {
         let end = from.map(|_| past.context.end_ms);
         println!(
             "{:#}",
-            serde_json::json!({ "from_ms": from, "to_ms": end, "unknown": past.unknown, "incidents": all })
+            serde_json::json!({ "from_ms": from, "to_ms": end, "unknown": unknown, "gaps": gaps, "incidents": all })
         );
         return Ok(());
     }
-    all.iter().for_each(print);
+    all.iter().for_each(print::incident);
     match (from, count - all.len()) {
         (None, _) => println!("The source has no record of what the cluster did."),
         (Some(from), others) => {
@@ -88,7 +92,7 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
             );
         }
     }
-    past.unknown.iter().for_each(|it| println!("Unknown: {}", plain(it)));
+    unknown.iter().for_each(|it| println!("Unknown: {}", plain(it)));
     Ok(())
 }
 
@@ -109,15 +113,15 @@ fn read(path: Option<&std::path::PathBuf>) -> Result<(Past, Option<Client>), Pro
         Ok(Source { kind: Kind::Pacemaker, document, .. }) => Ok((Past::beside_pacemaker(&document), None)),
         Ok(mut source) => {
             let mut client = Client::connect(Client::default_socket())?;
-            let mut past = Past::of_events(
-                Client::connect(Client::default_socket())?.past_events()?.0,
-                Some(&source.document),
-                now,
-            );
-            past.context.detection_ms = client.status()?.failover.map(|it| it.token_ms + it.consensus_ms);
-            past.context.changes =
-                source.session().map(commands::Session::history).unwrap_or_default().into();
-            Ok((past, Some(client)))
+            let context = view::incidents::Context {
+end_ms: now,
+detection_ms: client.status()?.failover.map(|it| it.token_ms + it.consensus_ms),
+changes: source.session().map(commands::Session::history).unwrap_or_default().into(),
+..Default::default()
+};
+let events = Client::connect(Client::default_socket())?.past_events()?.0;
+let past = Past::of_events_in(context, &events, Some(&source.document));
+Ok((past, Some(client)))
         }
         // a fenced host may have come back without its cluster manager
         Err(problem) if problem.cause == Cause::NotRunning => {
@@ -128,46 +132,5 @@ fn read(path: Option<&std::path::PathBuf>) -> Result<(Past, Option<Client>), Pro
             if past.events.is_empty() { Err(problem) } else { Ok((past, None)) }
         }
         Err(problem) => Err(problem),
-    }
-}
-
-fn moment(time_ms: u64) -> String {
-    format!("{} {}", clock::day(time_ms), clock::time_of_day(time_ms).split('.').next().unwrap_or_default())
-}
-
-fn print(incident: &Incident) {
-    let paint =
-        |colour, text: &str| if colour::wanted() { colour::paint(colour, text) } else { text.to_owned() };
-    let title = format!("{}  {}", moment(incident.time_ms), plain(&incident.cause));
-    println!("{}", paint(if incident.failure { Colour::Red } else { Colour::Bold }, &title));
-    incident.evidence.iter().flat_map(|it| it.lines()).for_each(|line| println!("    | {}", plain(line)));
-    for step in &incident.steps {
-        let time = moment(step.time_ms);
-        let time = time.strip_prefix(&format!("{} ", clock::day(incident.time_ms))).unwrap_or(&time);
-        let changes = Vec::from_iter(step.changes.iter().map(|it| plain(it))).join("\n                     ");
-        let text =
-            if changes.is_empty() { plain(&step.text).into_owned() } else { format!("decided: {changes}") };
-        println!(
-            "  {}  {}",
-            paint(Colour::Dim, time),
-            if step.failure { paint(Colour::Yellow, &text) } else { text }
-        );
-    }
-    if incident.more > 0 {
-        println!("  and {} more steps", incident.more);
-    }
-    if incident.open {
-        println!("  The record ends before the cluster became idle.");
-    }
-    incident.outages.iter().for_each(|it| println!("  Downtime: {}", plain(&outage(it))));
-    incident.prevention.iter().for_each(|it| println!("  -> {}", plain(it)));
-    println!();
-}
-
-fn outage(it: &Outage) -> String {
-    match &it.to {
-        Some(to) if *to == it.from => format!("{} was {}, on {to}", it.service, it.length),
-        Some(to) => format!("{} was {}, and went from {} to {to}", it.service, it.length, it.from),
-        None => format!("{} is {}; it last ran on {}", it.service, it.length, it.from),
     }
 }

@@ -8,12 +8,13 @@ use commands::past::Past;
 use daemon::event_log::gaps;
 use serde_json::{Value, json};
 use simulator::World;
+use view::events::Data;
 use xml::Document;
 
 /// The stored events of each node, with those that the others have sent it after a join.
 #[derive(Default)]
 pub struct EventLogs {
-    stored: BTreeMap<String, Vec<Event>>,
+    pub stored: BTreeMap<String, Vec<Event>>,
     /// So many of the world's events have been looked at.
     read: usize,
 }
@@ -31,9 +32,10 @@ impl EventLogs {
                 self.stored.entry((*name).to_owned()).or_default().extend(events.clone())
             });
             for (name, events) in new {
-                let Some(join) = events.iter().rfind(|it| it.is("joined")) else { continue };
+                let joins = events.iter().map(Data::of).rfind(|it| matches!(it, Data::Joined(_)));
+let Some(Data::Joined(join)) = joins else { continue };
                 let shared = gaps::to_share(name, &self.stored[name], events.len());
-                for member in join.fields["members"].lines() {
+                for member in join.members {
                     let stored = self.stored.entry(member.to_owned()).or_default();
                     let missed = gaps::missed(member, stored, shared.clone());
                     stored.extend(missed);
@@ -43,10 +45,10 @@ impl EventLogs {
         self.read = world.events.len();
     }
 
-    pub fn incidents(&self, name: &str, node: &Node, since: u64, now: u64) -> Value {
-        let mut events = self.stored[name].clone();
-        events.sort_by_key(|it| it.time_ms);
-        let mut past = Past::of_events(events, Some(&document(node)), now);
+    /// From the records of these nodes.
+pub fn incidents(&self, records: &[String], node: &Node, since: u64, now: u64) -> Value {
+let events = records.iter().filter_map(|it| self.stored.get(it)).flatten().cloned().collect();
+let mut past = Past::of_events(events, Some(&document(node)), now);
         past.context.detection_ms = Some(DETECTION);
         json!({ "unknown": past.unknown, "incidents": past.incidents(&(since..=now)) })
     }
@@ -57,6 +59,11 @@ const DETECTION: u64 = 1000;
 
 fn document(node: &Node) -> Document {
     Document::parse_owned(node.cib_text()).expect("a node writes XML")
+}
+
+/// The nodes whose records `incidents` gets there.
+pub fn members(node: &Node) -> Vec<String> {
+daemon::status_of(node.status()).members.into_iter().map(|it| it.name).collect()
 }
 
 pub fn status(node: &Node, now: u64) -> Value {

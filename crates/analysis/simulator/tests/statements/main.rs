@@ -41,6 +41,8 @@ fn grade(scenario: &str, truth: Truth, falsify: fn(&mut Value)) -> Vec<Grades> {
             grader.failover(name, status, time);
         }
         logs.update(world);
+if let Ok(f) = env::var("DUMP") { fs::write(f, serde_json::json!([logs.stored, truth]).to_string()).unwrap(); } // TEMP
+
         let awake = world.hosts.values().filter(|host| !world.bus.frozen.contains(&host.id));
         for (name, node) in awake.filter_map(|host| Some((&host.name, host.node.as_ref()?))) {
             let mut status = answers::status(node, time);
@@ -48,7 +50,10 @@ fn grade(scenario: &str, truth: Truth, falsify: fn(&mut Value)) -> Vec<Grades> {
             grader.status(name, time, &status);
             before.insert(name.clone(), status);
             if let Some(since) = since.filter(|_| is_repaired) {
-                let mut incidents = logs.incidents(name, node, since, time);
+                let mut incidents = logs.incidents(&answers::members(node), node, since, time);
+if env::var_os("ALONE").is_some() { incidents = logs.incidents(std::slice::from_ref(name), node, since, time); } // TEMP
+if env::var_os("SHOW").is_some() { println!("ANSWER {} {name} {since} {incidents}", steps.len() - 1); } // TEMP
+
                 falsify(&mut incidents);
                 grader.incidents(name, &incidents);
             }
@@ -88,7 +93,7 @@ fn statements_are_true_or_known_to_be_wrong() {
                 .filter(|_| chosen.is_some())
                 .for_each(|it| println!("{case}: {}: {}", it.check, it.text));
             differences.extend(
-                known.differences(&case, &grades.findings).into_iter().filter(|_| SEEDS.contains(&seed)),
+                known.differences(&case, &grades.findings)
             );
             lines.extend(KnownFaults::line(&case, &grades.findings).map(|it| it + "\n"));
             total.add(grades);

@@ -89,8 +89,9 @@ impl Context {
         }
         let monitors = scheduler::state::operations(model, id).iter().filter(|it| it.is_enabled() && it.interval > 0);
         let service = self.services.entry(name).or_default();
-        let role = if is_promotable { Role::Promoted } else { Role::Started };
-        service.interval_ms = monitors.filter(|it| it.role().unwrap_or(Role::Started) == role).map(|it| it.interval).min();
+        let is_for_promoted = |role: Option<&str>| matches!(role, Some("Promoted" | "Master"));
+let monitors = monitors.filter(|it| is_for_promoted(it.attributes.get("role")) == is_promotable);
+service.interval_ms = monitors.map(|it| it.interval).min();
         service.is_sticky = it.stickiness > cib::value::Score::ZERO;
         service.is_up |= !it.failed && serves(model, id) && it.active_on.iter().any(|it| model.nodes[*it].online);
     }

@@ -26,21 +26,16 @@ pub fn in_brief(model: &Model<'_>) -> Vec<Change> {
     changes(model, |_| None)
 }
 
-/// The same as [`in_brief`], with what keeps each resource from staying where it is. Also gives the first such reason.
-pub fn explained(cib: &Cib, now: Clock) -> (Vec<Change>, Option<String>) {
+/// The same as [`in_brief`], with what keeps each resource from staying where it is.
+pub fn explained(cib: &Cib, now: Clock) -> Vec<Change> {
     let mut model = model(cib, now);
     scheduler::schedule(&mut model);
-    let (mut left, mut first) = (0..EXPLAINED, None);
-    let all = changes(&model, |change| {
-        let reason = of_node(&model, change).or_else(|| {
+    let mut left = 0..EXPLAINED;
+changes(&model, |change| { of_node(&model, change).or_else(|| {
             let is_pushed = matches!(change.verb, Verb::Move | Verb::Migrate | Verb::Stop);
             let origin = change.origin.filter(|_| is_pushed && left.next().is_some())?;
             of_scores(cib, now, &model.resources[change.resource].id, &model.nodes[origin].name)
-        })?;
-        first.get_or_insert_with(|| reason.clone());
-        Some(reason)
-    });
-    (all, first)
+        }) })
 }
 
 /// The state of the node that a resource leaves.
@@ -126,7 +121,7 @@ pub fn obstacles(cib: &Cib, now: Clock) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     let mut shortcomings = why::shortcomings(cib, now, &why::Facts::default());
     // a replica that is not promoted says more than an instance without a node
-    shortcomings.sort_by_key(|it| it.shortfall != why::Shortfall::NotPromoted);
+    shortcomings.sort_by_key(|it| it.shortfall != why::Shortfall::Unpromoted);
     for it in shortcomings {
         let known = it.obstacles.iter().filter(|it| !it.is_surplus() && !matches!(it.cause, Cause::Unexplained { .. }));
         let reasons = Vec::from_iter(known.take(MAX_OBSTACLES).map(why::Obstacle::short));

@@ -54,7 +54,5 @@ fn distance(quote: &Quote, cause: &Cause) -> Option<u64> {
 }
 
 fn in_words(quote: &Quote) -> String {
-    let place = quote.file.as_ref().map(|file| quote.line.map_or_else(|| file.clone(), |line| format!("{file}:{line}")));
-    let parts = [place.as_deref().unwrap_or_default(), &quote.program, &quote.text];
-    Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty())).join(": ")
+    quote.place().map_or_else(|| quote.words(), |place| format!("{} ({place})", quote.words()))
 }

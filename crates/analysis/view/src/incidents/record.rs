@@ -50,6 +50,19 @@ pub struct Quote {
     pub advice: Option<String>,
 }
 
+impl Quote {
+    /// The text after the name of its program.
+    pub fn words(&self) -> String {
+        if self.program.is_empty() { self.text.clone() } else { format!("{}: {}", self.program, self.text) }
+    }
+
+    /// `FILE:LINE`
+    pub fn place(&self) -> Option<String> {
+        let file = self.file.as_ref()?;
+        Some(self.line.map_or_else(|| file.clone(), |line| format!("{file}:{line}")))
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fact {
     /// It had happened by then.
@@ -122,7 +135,9 @@ pub enum Loss {
     Down,
     /// It kept running on the other side of a split.
     CutOff,
-    /// The whole host stalled, and then went on.
+    /// It lost contact with the others, and only its own record shows that.
+Isolated,
+/// The whole host stalled, and then went on.
     Paused { from_ms: u64, to_ms: u64 },
     /// The host and its services kept running in these cases.
     CorosyncEnded,

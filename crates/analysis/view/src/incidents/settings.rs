@@ -44,6 +44,6 @@ fn maintenance(it: &Difference) -> Option<What> {
     let difference::What::Setting { name, after, .. } = &it.what else { return None };
     matches!(&**name, "maintenance" | "maintenance-mode").then(|| What::Maintenance {
         subject: Some(it.id.clone()).filter(|it| !it.is_empty()),
-        is_on: after.as_deref().is_some_and(cib::value::is_true),
+        is_on: cib::value::is_true(after.as_deref()),
     })
 }

@@ -1,114 +1,224 @@
+use super::context::Service;
+use super::record::{Fact, Gap, Record, Verb, What};
 use super::*;
+use crate::events::from_text;
 
-/// Each cause with its outages. `pdu` is a fence device, and the record ends at 100 s.
-fn summary(journal: &str) -> Vec<String> {
-    let context = Context {
+/// Three unrelated services that are down when the record ends, at 100 s. `pdu` is a fence device.
+fn context() -> Context {
+    let service = |(family, id): (usize, &str)| (id.to_owned(), Service { family, ..Service::default() });
+    Context {
         fence_devices: ["pdu".to_owned()].into(),
-        configured: ["web", "db", "tape"].map(str::to_owned).into(),
+        services: ["web", "db", "tape"].into_iter().enumerate().map(service).collect(),
         detection_ms: Some(500),
         end_ms: 100_000,
         ..Context::default()
+    }
+}
+
+/// `start web node1` is short for that operation's result.
+fn record(journal: &str) -> Record {
+    let expand = |line: &str| match Vec::from_iter(line.split_whitespace())[..] {
+        [time, action @ ("start" | "stop" | "promote" | "monitor"), id, node, ref more @ ..] => {
+            format!("{time} operation_done action={action} resource={id} node={node} {}\n", more.join(" "))
+        }
+        _ => format!("{line}\n"),
     };
+    own::record(&from_text(&String::from_iter(journal.lines().map(expand))), &context())
+}
+
+/// The cause and the outages of each incident that is shown by default.
+fn shown(record: &Record, context: &Context) -> Vec<String> {
     let outage = |it: &Outage| format!("; {} {}", it.service, it.length);
-    let line = |it: &Incident| it.cause.clone() + &String::from_iter(it.outages.iter().map(outage));
-    incidents(&from_text(journal), &context).iter().map(line).collect()
+    let all = incidents(record, context).into_iter().filter(|it| it.failure || !it.outages.is_empty());
+    all.map(|it| it.cause + &String::from_iter(it.outages.iter().map(outage))).collect()
+}
+
+fn summary(journal: &str) -> Vec<String> {
+    shown(&record(journal), &context())
 }
 
 #[test]
-fn services_of_a_lost_node_are_down_from_its_last_sign_of_life_and_a_clone_only_in_its_promoted_role() {
-    let journal = "1 operation_done action=start resource=db node=node1
-        1 operation_done action=start resource=db node=node2
-        2 operation_done action=promote resource=db node=node2
-        3 operation_done action=start resource=tape node=node2
-        4 operation_done action=start resource=pdu node=node2
+fn a_lost_node_may_serve_until_it_is_fenced_and_a_clone_only_in_its_promoted_role() {
+    let journal = "1 start db node1
+        1 start db node2
+        2 promote db node2
+        3 start tape node2
+        4 start pdu node2
         1000 view lost=node2
-        1100 fence_started id=f target=node2 action=off
-        4000 fence_done id=f target=node2 action=off devices=pdu
-        4500 operation_done action=start resource=pdu node=node1
-        5000 operation_done action=start resource=web node=node1
-        6000 operation_done action=promote resource=db node=node1
-        9000 operation_done action=start resource=db node=node3
-        9001 settled";
-    let expected =
-        "node2 was lost; db down for 5.0 s to 5.5 s; tape still down after 99 s; web down for 4.0 s to 4.5 s";
-    assert_eq!(summary(journal), [expected]);
+        1100 fence_started target=node2 client=systole
+        4000 fence_done target=node2 devices=pdu
+        4500 start pdu node1
+        6000 promote db node1
+        9000 start db node3";
+    assert_eq!(summary(journal), ["node2 was lost; db down for 2.0 s to 5.5 s; tape still down after 96 s"]);
 }
 
 #[test]
-fn a_crash_lies_within_the_monitor_interval_unless_it_was_watched() {
-    let journal = |more: &str| {
-        format!(
-            "1 operation_done action=start resource=web node=node1
-            90000 operation_done action=monitor interval=60000 resource=web node=node1 failed=true exit_reason=gone {more}
-            90500 operation_done action=stop resource=web node=node1
-            92000 operation_done action=start resource=web node=node1"
-        )
+fn a_crash_lies_within_the_monitor_interval_unless_it_was_watched_or_in_maintenance() {
+    let of = |before: &str, more: &str| {
+        summary(&format!(
+            "1 start web node1\n{before}
+            90000 monitor web node1 interval=10000 failed=true exit_reason=gone {more}
+            90500 stop web node1
+            92000 start web node1"
+        ))
     };
-    assert_eq!(summary(&journal("")), ["web failed on node1 (monitor: gone); web down for 2.0 s to 62 s"]);
-    let watched = summary(&journal("detected_after=300 why=exited"));
-    assert_eq!(watched, ["web failed on node1 (exited; monitor: gone); web down for 2.3 s"]);
+    assert_eq!(of("", ""), ["web failed on node1 (monitor: gone); web down for 2.0 s to 12 s"]);
+    assert_eq!(of("", "detected_after=300 why=exited"), ["web failed on node1 (exited; monitor: gone); web down for 2.3 s"]);
+    let maintenance = "40000 cib_changed configuration=true maintenance=true
+        89000 cib_changed configuration=true maintenance=false";
+    assert_eq!(of(maintenance, ""), ["web failed on node1 (monitor: gone); web down for 2.0 s to 62 s"]);
 }
 
 #[test]
 fn an_incident_lasts_until_a_failed_fencing_succeeds() {
-    let failed = "1 operation_done action=start resource=web node=node2
+    let failed = "1 start web node2
         1000 view lost=node2
-        1001 fence_started id=f target=node2 action=off client=systole
-        2000 fence_done id=f target=node2 action=off client=systole state=failed failed=true
+        1001 fence_started target=node2 client=systole
+        2000 fence_done target=node2 state=failed
         2001 settled";
-    assert_eq!(summary(failed), ["node2 was lost; web still down after 99 s"]);
-    let rest = "8000 fence_done id=g target=node2 action=off devices=pdu
-        9000 operation_done action=start resource=web node=node1
-        9001 settled";
-    assert_eq!(summary(&format!("{failed}\n{rest}")), ["node2 was lost; web down for 8.0 s to 8.5 s"]);
+    assert_eq!(summary(failed), ["node2 was lost; web still down or out of reach"]);
+    let rest = "8000 fence_done target=node2 devices=pdu\n9000 start web node1";
+    assert_eq!(summary(&format!("{failed}\n{rest}")), ["node2 was lost; web down for 1.0 s to 8.5 s"]);
 }
 
 #[test]
 fn a_request_without_effect_is_not_the_cause_of_a_later_change() {
-    let first_cause = |time: u64| {
-        summary(&format!(
-            "1000 requested
-            {time} cib_changed configuration=true user=ann
-            9000 operation_done action=start resource=web node=node1"
-        ))
-        .concat()
-    };
-    assert_eq!(first_cause(6000), "the configuration was changed by ann");
-    assert!(!first_cause(1100).contains("ann"));
+    let journal = "1000 requested\n6000 cib_changed configuration=true user=ann\n9000 stop web node1";
+    assert_eq!(summary(journal), ["the configuration was changed by ann; web still down after 91 s"]);
 }
 
 #[test]
 fn each_loss_of_a_node_is_an_incident_that_lasts_until_its_last_step() {
-    let journal = "1000 view lost=node2
-        1100 fence_started id=f target=node2 action=off
-        4000 view came=node2
-        9000 view lost=node2";
+    let journal = "1000 view lost=node2\n4000 view came=node2\n9000 view lost=node2";
     assert_eq!(summary(journal), ["node2 was lost"; 2]);
-    let all = incidents(&from_text(journal), &Context::default());
+    let all = incidents(&record(journal), &context());
     assert_eq!([3000, 5000].map(|since| all[0].overlaps(&(since..=6000))), [true, false]);
 }
 
 #[test]
-fn a_node_that_returns_without_fencing_has_kept_its_services() {
-    let journal = "1 operation_done action=start resource=web node=node2
-        1000 view lost=node2
-        2000 view came=node2
-        2001 settled";
-    assert_eq!(summary(journal), ["node2 was lost"]);
+fn a_node_that_returns_without_fencing_has_lost_the_services_that_must_be_started() {
+    let journal = "1 start web node2\n1 start db node2\n1000 view lost=node2\n60000 view came=node2\n61000 start db node2";
+    assert_eq!(summary(journal), ["node2 was lost; db down for up to 61 s"]);
+    let all = incidents(&record(journal), &context());
+    assert!(all.iter().flat_map(|it| &it.unknown).any(|it| it.contains("could reach web")), "{all:?}");
 }
 
 #[test]
-fn a_planned_leave_is_no_loss_and_a_failure_meanwhile_stands_apart() {
-    let journal = "1 shutdown_requested node=node2
-        500 operation_done action=stop resource=web node=node2 executed=400
-        700 operation_done action=start resource=web node=node1
+fn overlapping_causes_keep_their_own_outages() {
+    let journal = "1 start db node1
+        2 settled
+        100 shutdown_requested node=node2
+        400 monitor db node1 interval=100 failed=true exit_reason=gone
+        450 cib_changed configuration=true user=ann touched=tape
+        500 stop web node2 executed=400
+        600 stop db node1
+        700 start web node1
         800 view lost=node2
-        900 operation_done action=monitor interval=100 resource=db node=node1 failed=true exit_reason=gone
-        950 operation_done action=stop resource=db node=node1
-        1400 operation_done action=start resource=db node=node1";
+        1000 stop tape node1
+        1400 start db node1";
     let expected = [
-        "shutdown_requested; web down for 0.6 s",
-        "db failed on node1 (monitor: gone); db down for 0.5 s to 0.6 s",
+        "node2 requested shutdown; web down for 0.2 s to 0.6 s",
+        "db failed on node1 (monitor: gone); db down for 1.0 s to 1.1 s",
+        "the configuration was changed by ann; tape still down after 99 s",
     ];
     assert_eq!(summary(journal), expected);
+}
+
+#[test]
+fn a_power_cut_of_all_hosts_is_one_incident() {
+    let of_node = "1@N view members=node1+node2
+        2@N start web node2
+        70000@N started rebooted=true previous=abrupt last_alive_ms=20000 booted_ms=60000
+        71000@N view members=node1+node2 came=node1+node2
+        75000@N start web node2\n";
+    let journal = ["node1", "node2"].map(|it| of_node.replace('N', it)).concat();
+    assert_eq!(summary(&journal), ["node1, node2 rebooted without a shutdown; web down for 15 s to 55 s"]);
+}
+
+#[test]
+fn an_upgrade_is_not_a_failure_but_a_crash_of_the_daemon_is() {
+    let after = |end: &str| {
+        summary(&format!(
+            r#"1 start web node2
+            9000 view lost=node2 ends={{"node":"node2","how":"daemon"}}
+            9900 view came=node2
+            9950 joined starts={{"node":"node2","started_ms":9500,"rebooted":false,"previous":"{end}"}}"#
+        ))
+    };
+    assert_eq!(after("replaced"), [""; 0]);
+    assert_eq!(after("abrupt"), ["the daemon ended unexpectedly on node2"]);
+}
+
+#[test]
+fn the_loser_of_a_fence_race_does_not_blame_the_winner() {
+    let journal = "1 start web node1
+        1 start db node2
+        9000 view members=node1 lost=node2
+        9100 fence_started target=node2 client=systole
+        10000@node2 fence_done target=node1
+        11000@node2 start web node2";
+    assert_eq!(summary(journal), ["the network was split: node1 was cut off, and kept running; web down for 1.0 s to 2.5 s"]);
+}
+
+#[test]
+fn a_gap_is_not_counted_as_downtime_and_names_the_node_to_ask() {
+    let mut record = record("1 shutdown_requested node=node1\n1000 stop web node1\n91000 start web node1");
+    record.gaps.push(Gap { from_ms: 2000, to_ms: 90_000, ask: vec!["node3".to_owned()], ..Gap::default() });
+    assert_eq!(shown(&record, &context()), ["node1 requested shutdown; web down for an unknown part of 90 s"]);
+    let first = &incidents(&record, &context())[0];
+    assert_eq!(first.outages[0].at_least_ms, 1000);
+    assert!(first.unknown.concat().contains("run this on node3"), "{first:?}");
+}
+
+#[test]
+fn a_service_that_is_created_later_was_not_down_before() {
+    let journal = "1000 fence_started target=node3 user=ann
+        2000 fence_done target=node3
+        3000 settled
+        9000 view came=node3
+        50000 cib_changed configuration=true touched=web
+        51000 start web node3";
+    assert_eq!(summary(journal), ["fencing of node3 was requested by ann"]);
+}
+
+#[test]
+fn a_fencing_a_second_copy_and_a_recovery_are_incidents_even_alone() {
+    assert_eq!(summary("1 fence_done target=node2"), ["fencing of node2; the cause is unknown"]);
+    let doubled = summary("1 view came=node2\n2 notice topic=second_copy resource=web nodes=node1+node2");
+    assert_eq!(doubled, ["a second copy of web was found: it was active on node1 and node2"]);
+    let changes = vec![Change { verb: Verb::Recover, resource: "web".into(), from: "node1".into(), ..Change::default() }];
+    let record = Record { facts: vec![Fact::at(1, What::Decision { input: None, changes })], ..Record::default() };
+    assert_eq!(shown(&record, &Context::default()), ["the cluster decided to recover web on node1; the cause is unknown"]);
+}
+
+#[test]
+fn a_refusal_by_the_interlock_is_not_a_failure_of_the_resource() {
+    assert_eq!(summary("1 start web node1 failed=true refused=true"), [""; 0]);
+}
+
+#[test]
+fn quotes_and_advice_need_a_matching_fact() {
+    let mut record = record("70000 start web node1 failed=true exit_code=5\n70001 start db node1 failed=true exit_code=1");
+    let quote = |time_ms: u64| Quote {
+        time_ms,
+        resource: Some("db".to_owned()),
+        text: format!("error {time_ms}"),
+        file: Some("log".to_owned()),
+        line: Some(7),
+        ..Quote::default()
+    };
+    record.quotes = vec![quote(1), quote(69_000)];
+    let [web, db] = &incidents(&record, &context())[..] else { panic!("two failures") };
+    assert!(web.evidence.is_empty() && web.prevention.concat().contains("systole verify"), "{web:?}");
+    assert_eq!((&db.evidence[..], db.prevention.len()), (&["error 69000 (log:7)".to_owned()][..], 0));
+}
+
+#[test]
+fn the_records_of_nodes_with_different_clocks_count_once() {
+    let lines = ["planned transition=1", "start web node1", "planned transition=2", "stop web node1", "planned transition=3", "start web node2"];
+    let of_node = |node: &str, ahead: usize| {
+        String::from_iter(lines.iter().enumerate().map(|(index, it)| format!("{}@{node} {it}\n", ahead + 1000 * index)))
+    };
+    assert_eq!(summary(&(of_node("node1", 0) + &of_node("node2", 80_000))), summary(&of_node("node1", 0)));
 }

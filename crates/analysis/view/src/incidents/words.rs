@@ -38,7 +38,8 @@ impl Predicate {
         match self {
             Predicate::Lost(Loss::Unknown | Loss::Down) => format!("{names} {was} lost"),
             Predicate::Lost(Loss::CutOff) => format!("the network was split: {names} {was} cut off, and kept running"),
-            Predicate::Lost(Loss::Paused { from_ms, to_ms }) => {
+            Predicate::Lost(Loss::Isolated) => format!("{names} lost contact with the other nodes"),
+Predicate::Lost(Loss::Paused { from_ms, to_ms }) => {
                 format!("{names} {was} lost: it stalled for {}", duration(to_ms.saturating_sub(from_ms)))
             }
             Predicate::Lost(Loss::CorosyncEnded) => format!("{names} {was} lost: Corosync ended there"),

@@ -1,5 +1,6 @@
 //! What a cluster has done, as events: Systole's own, or reconstructed from Pacemaker's scheduler inputs and logs.
 
+mod explain;
 mod inputs;
 mod lines;
 pub mod log;
@@ -12,22 +13,25 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use api::{Event, Severity};
+use api::Event;
 use scheduler::model::PlanOptions;
-use view::incidents::{self, Context, Fields, Incident, Kind, UNKNOWN, decisions};
+use view::events::Data;
+use view::incidents::record::Record;
+use view::incidents::{self, Context, Incident, own};
 use xml::Document;
 
+pub use self::explain::{explain, explain_down};
 use self::report::{Input, Report};
 use crate::clock;
 
-/// The most by which the time of a plan and that of its saved input differ, in seconds.
-const INPUT_DELAY: u64 = 5;
+
 
 #[derive(Default)]
 pub struct Past {
     /// Oldest first.
     pub events: Arc<Vec<Arc<Event>>>,
-    pub context: Context,
+    pub record: Record,
+pub context: Context,
     /// What the source does not show.
     pub unknown: Vec<String>,
     inputs: Vec<Input>,
@@ -38,10 +42,21 @@ pub struct Past {
 impl Past {
     /// Systole's events, and its newest CIB.
     pub fn of_events(events: Vec<Event>, cib: Option<&Document>, end_ms: u64) -> Past {
-        let mut context = Context { end_ms, ..Context::default() };
-        cib.into_iter().for_each(|it| learn(&mut context, it));
-        Past { events: Arc::new(events.into_iter().map(Arc::new).collect()), context, ..Past::default() }
-    }
+        Past::of_events_in(Context { end_ms, ..Context::default() }, &events, cib)
+}
+
+/// The same, with what else is known. The events may be those of several nodes.
+pub fn of_events_in(mut context: Context, events: &[Event], cib: Option<&Document>) -> Past {
+cib.into_iter().for_each(|it| learn(&mut context, it));
+let distinct = own::distinct(events).into_iter().cloned().map(Arc::new).collect();
+Past { events: Arc::new(distinct), record: own::record(events, &context), context, ..Past::default() }
+}
+
+/// What was reconstructed from Pacemaker's files.
+fn of_record(record: Record, context: Context) -> Past {
+let events = Arc::new(incidents::journal(&record).into_iter().map(Arc::new).collect());
+Past { events, record, context, ..Past::default() }
+}
 
     /// `live`: the CIB of a Pacemaker that runs now.
     pub fn of_report(report: Report, live: Option<&Document>) -> Past {
@@ -76,7 +91,7 @@ impl Past {
 
     /// Oldest first.
     pub fn incidents(&self, period: &RangeInclusive<u64>) -> Vec<Incident> {
-        let mut all = incidents::incidents(self.events.iter().map(|it| &**it), &self.context);
+        let mut all = incidents::incidents(&self.record, &self.context);
         all.retain(|it| it.overlaps(period));
         all
     }
@@ -93,50 +108,7 @@ pub fn learn(context: &mut Context, document: &Document) {
     let (cib, _) = cib::Cib::from_document(document);
     context.mask.learn(document);
     context.learn(document, &scheduler::state::build(&cib, clock::now().into(), PlanOptions::default()));
-}
-
-/// Runs the scheduler again for the newest `limit` decisions. `load` gets the name of an input, and its time in seconds.
-pub fn explain(
-    all: &mut [Incident],
-    context: &Context,
-    limit: usize,
-    progress: &dyn Fn(&str),
-    mut load: impl FnMut(&str, i64) -> Option<Document>,
-) {
-    let mut left = 0..limit;
-    for incident in all.iter_mut().rev() {
-        let mut first = None;
-        for step in incident.steps.iter_mut().rev() {
-            let (Some(name), time) = (&step.input, (step.time_ms / 1000).cast_signed()) else { continue };
-            let Some(number) = left.next() else { return };
-            progress(&format!("Explaining decision {}", number + 1));
-            // the names of the files are used again in turn
-            let is_that =
-                |it: &Document| report::date(it).is_none_or(|date| date.abs_diff(time) <= INPUT_DELAY);
-            let Some(document) = load(name, time).filter(is_that) else { continue };
-            let (cib, now) = (cib::Cib::from_document(&document).0, clock::LOCAL.at(time).into());
-            let Ok((lines, reason)) = cluster_types::contain_panic(|| decisions::explained(&cib, now)) else {
-                continue;
-            };
-            // only the reasons change: what Pacemaker has logged is what it did
-            let refined = |old: &String| {
-                lines
-                    .iter()
-                    .find(|it| decisions::subject(it) == decisions::subject(old))
-                    .unwrap_or(old)
-                    .clone()
-            };
-            match context.is_pacemaker {
-                true => step.set_changes(step.changes.iter().map(refined).collect(), &context.mask),
-                false if lines.is_empty() => {}
-                false => step.decide(lines, &context.mask),
-            }
-            first = reason;
-        }
-        if let Some(reason) = first.filter(|_| incident.kind == Kind::Other && incident.cause == UNKNOWN) {
-            incident.cause = format!("{} (since when is unknown)", context.mask.text(&reason));
-        }
-    }
+explain_down(context, &cib, clock::now().into());
 }
 
 /// The events in a daemon's state directory, oldest first. Damaged lines are skipped.
@@ -149,40 +121,19 @@ pub fn stored_events(state: &std::path::Path) -> Vec<Event> {
     events
 }
 
-/// Each node records the whole cluster, so the longest record counts. The others show who ran on without quorum.
+/// The events of all nodes, oldest first. Most occur once for each node.
 pub fn own_events(report: &Report) -> Vec<Event> {
-    let mut records = Vec::from_iter(
-        report.files(|name| name == "events.jsonl").filter_map(|it| it.parent()).map(stored_events),
-    );
-    let is_alone =
-        |it: &Event| it.what() == "view" && it.field("quorate") == "false" && !it.field("lost").is_empty();
-    let is_shared = |it: &&Event| it.severity > Severity::Debug && it.kind != "daemon";
-    let own = |events: &[Event]| {
-        events
-            .iter()
-            .filter(is_shared)
-            .filter(|it| Some(&it.node) == events.last().map(|it| &it.node))
-            .count()
-    };
-    records.sort_by_key(|it| (!it.iter().any(is_alone), own(it)));
-    let mut events = records.pop().unwrap_or_default();
-    for other in records.into_iter().flatten() {
-        if is_alone(&other) {
-            events
-                .push(Event { node: other.node, ..incidents::event(other.time_ms, "was_running", "", &[]) });
-        } else if other.kind == "plan-input" {
-            events.push(other);
-        }
-    }
-    let changes = report
+    let states = report.files(|name| name == "events.jsonl").filter_map(|it| it.parent());
+let mut events = Vec::from_iter(states.flat_map(stored_events));
+let changes = report
         .files(|name| name == "changes.json")
         .filter_map(|it| serde_json::from_str(&crate::text_file::read(it).ok()?).ok());
     let changes: BTreeMap<String, Vec<String>> = changes.flat_map(|it: BTreeMap<_, _>| it).collect();
-    for event in events.iter_mut().filter(|it| it.what() == "cib_changed") {
-        event
-            .fields
-            .extend(changes.get(event.field("version")).map(|it| ("differences".to_owned(), it.join("\n"))));
-    }
-    events.sort_by_key(|it| it.time_ms);
+    for event in &mut events {
+let Data::Configured(change) = Data::of(event) else { continue };
+let differences = changes.get(change.version).map(|it| ("differences".to_owned(), it.join("\n")));
+event.fields.extend(differences);
+}
+events.sort_by_key(|it| it.time_ms);
     events
 }

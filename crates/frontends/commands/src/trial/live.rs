@@ -2,6 +2,7 @@
 
 use api::{FenceDevice, Status};
 use cluster_types::RegisteredDevice;
+use view::events::Data;
 use view::preview::{Equipment, Trial};
 
 /// Gives a trial the votes and the registered fence devices.
@@ -19,14 +20,10 @@ pub fn inform(trial: &mut Trial, status: &Status) {
 
 /// Gives a trial the durations in these events, the newest last. Only they have those of notifications.
 pub fn measure<'e>(trial: &mut Trial, events: impl DoubleEndedIterator<Item = &'e api::Event>) {
-    for event in events.rev().filter(|it| it.is("operation_done")) {
-        let field = |name: &str| event.fields.get(name).map_or("", String::as_str);
-        if let Some(time) = field("executed")
-            .parse()
-            .ok()
-            .filter(|_| field("failed") != "true" && field("action") != "monitor")
-        {
-            trial.add_measured(field("resource"), field("action"), time);
+    for event in events.rev() {
+let Data::Operation(it) = Data::of(event) else { continue };
+if let Some(time) = it.executed_ms.filter(|_| !it.has_failed && it.action != "monitor") {
+trial.add_measured(it.instance, it.action, time);
         }
     }
 }

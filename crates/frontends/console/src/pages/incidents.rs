@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use serde::Serialize;
-use view::incidents::{Context, Incident, Outage};
+use view::incidents::{Context, Incident, Outage, own};
 
 use crate::cluster::Cluster;
 use crate::picture::Scene;
@@ -46,7 +46,16 @@ fn context(scene: &Scene) -> Context {
 
 /// Oldest first.
 pub fn all(scene: &Scene) -> Vec<Incident> {
-    view::incidents::incidents(scene.events.iter().map(|it| &**it), &context(scene))
+    read(scene, &[], &context(scene))
+}
+
+/// `others`: events of other nodes.
+fn read(scene: &Scene, others: &[api::Event], context: &Context) -> Vec<Incident> {
+let events = scene.events.iter().map(|it| &**it).chain(others);
+match &scene.past {
+Some(past) => view::incidents::incidents(&past.record, context),
+None => view::incidents::incidents(&own::record(events, context), context),
+}
 }
 
 /// Newest first.

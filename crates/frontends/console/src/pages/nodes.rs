@@ -7,7 +7,7 @@ use cib::base_name;
 use commands::fencing::{history, record};
 use scheduler::model::NodeKind;
 use serde::Serialize;
-use view::incidents::Fields;
+use view::events::Data;
 use view::status::NodeStatus;
 
 use super::notices::{Line, timeline};
@@ -131,10 +131,13 @@ pub fn proof(scene: &Scene, node: &str) -> Option<record::Proof> {
 
 /// How long the fencing took that ended at this second.
 fn fence_time(scene: &Scene, node: &str, at: i64) -> Option<u64> {
-    let mut events = scene.events.iter().rev().filter(|it| it.kind == "fence" && it.field("target") == node);
-    let done = events.find(|it| it.what() == "fence_done" && it.number("at") / 1000 == at.cast_unsigned())?;
-    let begun = events.find(|it| it.what() == "fence_started" && it.field("id") == done.field("id"))?;
-    done.time_ms.checked_sub(begun.time_ms)
+    let mut events = scene.events.iter().rev().filter(|it| it.kind == "fence");
+let (id, done_ms) = events.find_map(|event| match Data::of(event) {
+Data::FenceDone(it) if it.target == node && it.at_ms / 1000 == at.cast_unsigned() => Some((it.id, event.time_ms)),
+_ => None,
+})?;
+let begun = events.find(|it| matches!(Data::of(it), Data::FenceStarted(it) if it.id == id))?;
+done_ms.checked_sub(begun.time_ms)
 }
 
 pub fn node(scene: &Scene, name: &str) -> Option<NodePage> {
@@ -158,7 +161,7 @@ pub fn node(scene: &Scene, name: &str) -> Option<NodePage> {
         used: used(&needs(scene), node),
         budgets: budgets(scene).into_iter().filter(|it| it.node == name).collect(),
         runs: runs(scene, |_, node| node == name),
-        timeline: timeline(scene, |event| [event.field("node"), event.field("target")].contains(&name)),
+        timeline: timeline(scene, name),
     })
 }
 

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use api::{Event, Severity};
 use serde::Serialize;
-use view::incidents::Fields;
+use view::events::Data;
 
 use crate::picture::Scene;
 
@@ -42,19 +42,24 @@ pub fn lines(scene: &Scene, is_wanted: impl Fn(&Event) -> bool) -> impl Iterator
     })
 }
 
-/// The last results of operations that are not routine.
-pub fn timeline(scene: &Scene, is_wanted: impl Fn(&Event) -> bool) -> Vec<Line> {
-    let is_result = |it: &Event| ["operation_done", "fence_done"].contains(&it.what()) && !it.is_routine();
-    lines(scene, |it| is_result(it) && is_wanted(it)).take(12).collect()
+/// The last results of a node's fencing, and of its operations that are not routine.
+pub fn timeline(scene: &Scene, node: &str) -> Vec<Line> {
+let is_wanted = |event: &Event| match Data::of(event) {
+ref data @ Data::Operation(it) => it.node == node && !data.is_routine(),
+Data::FenceDone(it) => it.target == node,
+_ => false,
+};
+lines(scene, is_wanted).take(12).collect()
 }
 
 /// What is on record about some resources, but for monitors that went well.
 pub fn log(scene: &Scene, is_own: impl Fn(&str) -> bool) -> Vec<Line> {
-    let is_evidence = |it: &Event| {
-        it.is_evidence() && it.message.lines().take(1).flat_map(|it| it.split([' ', ',', ':'])).any(&is_own)
-    };
-    let is_result = |it: &Event| it.what() == "operation_done" && !it.is_routine() && is_own(it.resource());
-    lines(scene, |it| is_result(it) || is_evidence(it)).take(100).collect()
+    let is_wanted = |event: &Event| match Data::of(event) {
+ref data @ Data::Operation(it) => is_own(it.resource) && !data.is_routine(),
+Data::Evidence { resource, .. } => is_own(resource),
+_ => false,
+};
+lines(scene, is_wanted).take(100).collect()
 }
 
 /// The newest lines with these words. The masked text is searched, so that a secret cannot be guessed by searching.

@@ -1,11 +1,11 @@
 //! Past plans. Every node knows their steps; the input is on the node that was DC.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use serde::Serialize;
-use view::incidents::Fields;
+use view::events::Data;
 use view::preview::Trial;
 use xml::Document;
 
@@ -46,45 +46,38 @@ pub struct Replay {
 
 /// Newest first.
 pub fn plans(scene: &Scene, period: RangeInclusive<u64>) -> Vec<Plan> {
-    let mut names = BTreeSet::new();
-    // the names of files are used again in turn
-    let saved =
-        scene.events.iter().rev().filter(|it| it.kind == "plan-input" && names.insert(it.field("file")));
-    let saved: Vec<_> = saved.collect();
-    let with_dc = scene.events.iter().scan("", |dc, event| {
-        *dc = if event.what() == "joined" { event.field("dc") } else { *dc };
-        Some((event, *dc))
-    });
-    let planned: Vec<_> = with_dc
-        .enumerate()
-        .filter(|(_, (event, _))| {
-            event.what() == "planned"
-                && !event.field("transition").is_empty()
-                && period.contains(&event.time_ms)
-        })
-        .collect();
-    let plans = planned.into_iter().rev().take(MAX_PLANS).map(|(index, (event, dc))| {
-        let same = saved.iter().filter(|it| it.field("transition") == event.field("transition"));
-        let near = same.map(|it| (it.time_ms.abs_diff(event.time_ms), it.field("file"))).min();
-        let is_own = dc.is_empty() || dc == event.node;
+    let (mut saved, mut planned, mut dc) = (BTreeMap::new(), Vec::new(), "");
+for (index, event) in scene.events.iter().enumerate() {
+match Data::of(event) {
+// the names of files are used again in turn
+Data::PlanInput { transition, file } => _ = saved.insert((file, &event.node), (transition, event.time_ms)),
+Data::Joined(it) => dc = it.dc,
+Data::Planned(it) if !it.transition.is_empty() && period.contains(&event.time_ms) => planned.push((index, event, it, dc)),
+_ => {}
+}
+}
+let plans = planned.into_iter().rev().take(MAX_PLANS).map(|(index, event, plan, dc)| {
+let same = saved.iter().filter(|(_, (transition, _))| *transition == plan.transition);
+let near = same.map(|((file, _), (_, time))| (time.abs_diff(event.time_ms), *file)).min();
+let is_own = dc.is_empty() || dc == event.node || scene.past.is_some();
         // an event that was reconstructed names its input
-        if let Some((_, number)) = event.field("transition").rsplit_once('-') {
-            let summary = event.field("summary").lines().map(|it| scene.mask.text(it)).collect();
-            let file = Some(format!("{}@{}", event.field("transition"), event.time_ms / 1000));
+        if let Some((_, number)) = plan.transition.rsplit_once('-') {
+            let summary = plan.summary.lines().map(|it| scene.mask.text(it)).collect();
+            let file = Some(format!("{}@{}", plan.transition, event.time_ms / 1000));
             return Plan {
                 time_ms: event.time_ms,
                 number: number.parse().unwrap_or(0),
                 dc: String::new(),
-                reason: event.field("transition").to_owned(),
+                reason: plan.transition.to_owned(),
                 summary,
                 file,
             };
         }
         Plan {
             time_ms: event.time_ms,
-            number: event.number("transition"),
+            number: plan.transition.parse().unwrap_or(0),
             dc: dc.to_owned(),
-            reason: scene.mask.text(event.field("why")),
+            reason: scene.mask.text(plan.why),
             summary: steps(&scene.events[index + 1..]),
             file: near
                 .filter(|(apart, _)| is_own && *apart < SAVED_WITHIN_MS)
@@ -96,16 +89,15 @@ pub fn plans(scene: &Scene, period: RangeInclusive<u64>) -> Vec<Plan> {
 
 /// What was begun until the next plan, in that order and without monitors.
 fn steps(events: &[Arc<api::Event>]) -> Vec<String> {
-    let step = |it: &Arc<api::Event>| match (it.what(), it.field("operation")) {
-        ("fence_started", _) => Some(format!("fence {} ({})", it.field("target"), it.field("action"))),
-        ("action_started", operation) if operation != "monitor" => {
-            let label =
-                graph::label(operation, Some(it.resource()).filter(|id| !id.is_empty()), it.field("node"));
-            Some(if it.field("why").is_empty() { label } else { format!("{label} ({})", it.field("why")) })
-        }
-        _ => None,
-    };
-    events.iter().take_while(|it| !matches!(it.what(), "planned" | "settled")).filter_map(step).collect()
+    let step = |data: Data<'_>| match data {
+Data::FenceStarted(it) => Some(format!("fence {} ({})", it.target, it.action)),
+Data::ActionStarted(it) if it.operation != "monitor" => {
+let label = graph::label(it.operation, Some(it.resource).filter(|id| !id.is_empty()), it.node);
+Some(if it.why.is_empty() { label } else { format!("{label} ({})", it.why) })
+}
+_ => None,
+};
+events.iter().map(|it| Data::of(it)).take_while(|it| !matches!(it, Data::Planned(_) | Data::Settled)).filter_map(step).collect()
 }
 
 pub fn replay(then: &Scene, now: &Scene) -> Replay {

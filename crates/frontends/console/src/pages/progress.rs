@@ -6,7 +6,7 @@ use std::sync::Arc;
 use api::Event;
 use change::Configuration;
 use serde::Serialize;
-use view::incidents::Fields;
+use view::events::Data;
 
 /// Operations that are named.
 const NAMED: usize = 2;
@@ -29,27 +29,19 @@ struct Waiting {
 
 /// None while the cluster is settled.
 pub fn progress(events: &[Arc<Event>], configuration: &Configuration) -> Option<Progress> {
-    let recent = events.rsplit(|event| event.what() == "settled").next()?;
+    let recent = events.rsplit(|event| Data::of(event) == Data::Settled).next()?;
     let (mut plan, mut done, mut open) = (None, 0, BTreeMap::new());
     for event in recent {
-        let key = |operation| (event.field(operation), event.resource(), event.field("node"));
-        let fencing = ("fencing", "", event.field("target"));
-        match event.what() {
-            "planned" => (plan, done) = (Some(event), 0),
-            // these report no result
-            "action_started"
-                if event.resource().is_empty() || event.field("operation").starts_with("cancel") =>
-            {
-                done += 1
-            }
-            "action_started" => _ = open.insert(key("operation"), event.time_ms),
-            "fence_started" => _ = open.insert(fencing, event.time_ms),
-            "operation_done" => done += u64::from(open.remove(&key("action")).is_some()),
-            "fence_done" => done += u64::from(open.remove(&fencing).is_some()),
-            "view" => open.retain(|(_, resource, node), _| {
-                resource.is_empty() || !event.field("lost").lines().any(|it| it == *node)
-            }),
-            _ => {}
+        match Data::of(event) {
+Data::Planned(it) => (plan, done) = (Some(it), 0),
+// these report no result
+Data::ActionStarted(it) if it.resource.is_empty() || it.operation.starts_with("cancel") => done += 1,
+Data::ActionStarted(it) => _ = open.insert((it.operation, it.resource, it.node), event.time_ms),
+Data::FenceStarted(it) => _ = open.insert(("fencing", "", it.target), event.time_ms),
+Data::Operation(it) => done += u64::from(open.remove(&(it.action, it.resource, it.node)).is_some()),
+Data::FenceDone(it) => done += u64::from(open.remove(&("fencing", "", it.target)).is_some()),
+Data::View(view) => open.retain(|(_, resource, node), _| resource.is_empty() || !view.lost.iter().any(|it| it.node == *node)),
+_ => {}
         }
     }
     let mut open = Vec::from_iter(open);
@@ -63,9 +55,9 @@ pub fn progress(events: &[Arc<Event>], configuration: &Configuration) -> Option<
         since_ms,
         limit_ms: view::checkup::Timeouts::of(configuration).get(resource, operation, 0),
     });
-    let total = plan?.number("actions");
+    let total = plan?.actions;
     Some(Progress {
-        plan: plan?.number("transition"),
+        plan: plan?.transition.parse().unwrap_or(0),
         done: done.min(total),
         total,
         waiting: waiting.collect(),
@@ -85,7 +77,7 @@ mod tests {
             5 operation_done action=start resource=web node=node1
             6 settled";
         let (events, empty) = (
-            Vec::from_iter(view::incidents::from_text(journal).into_iter().map(std::sync::Arc::new)),
+            Vec::from_iter(view::events::from_text(journal).into_iter().map(std::sync::Arc::new)),
             Configuration::new(xml::Document::new("cib")),
         );
         let it = progress(&events[..5], &empty).unwrap();

@@ -1,6 +1,7 @@
 //! Nodes that joined, were lost or were fenced: from Systole's events, and from the logs in a report of Pacemaker.
 
 use client::Client;
+use view::events::Data;
 
 use super::{Past, log};
 
@@ -11,9 +12,13 @@ const PHRASES: [&str; 5] =
 /// Times and lines, for the nodes that are meant.
 pub fn incidents(past: &Past, is_meant: impl Fn(&str) -> bool + Copy) -> Vec<(i64, String)> {
     let mut found = Vec::new();
-    for event in events(past).iter().filter(|it| matches!(&*it.kind, "membership" | "fence")) {
-        let names = ["came", "lost", "target"].into_iter().filter_map(|it| event.fields.get(it));
-        if names.flat_map(|it| it.lines()).any(is_meant) {
+    for event in view::incidents::own::distinct(&events(past)) {
+let is_wanted = match Data::of(event) {
+Data::View(it) => it.came.iter().copied().chain(it.lost.iter().map(|it| &*it.node)).any(is_meant),
+Data::FenceStarted(it) | Data::FenceDone(it) => is_meant(it.target),
+_ => false,
+};
+if is_wanted {
             let time = i64::try_from(event.time_ms / 1000).unwrap_or_default();
             found.push((time, format!("{}  {}: {}", past.time(time), event.node, event.message)));
         }

@@ -6,6 +6,8 @@ use std::time::{Duration, Instant};
 use commands::Problem;
 use commands::place::{NODES, Place};
 
+use view::events::Data;
+
 use super::website::Visitor;
 use super::{Demo, faults, wait};
 
@@ -207,17 +209,11 @@ impl Script {
 /// What of an event is worth telling: members, fences, failures, and changes with their reasons; monitors and
 /// probes are left out.
 fn told(event: &api::Event) -> Vec<String> {
-    let field = |name: &str| event.fields.get(name).map(String::as_str).unwrap_or_default();
-    match event.kind.as_str() {
-        "membership" | "join" | "fence" => vec![event.message.clone()],
-        "operation" if field("action") != "monitor" || field("failed") == "true" => {
-            vec![event.message.clone()]
-        }
-        _ if field("what") == "action_started" && field("operation") != "monitor" => {
-            vec![event.message.clone()]
-        }
-        _ => Vec::new(),
-    }
+    let is_notable = match Data::of(event) {
+data @ (Data::Operation(_) | Data::ActionStarted(_)) => !data.is_routine(),
+_ => matches!(&*event.kind, "membership" | "join" | "fence"),
+};
+Vec::from_iter(is_notable.then(|| event.message.clone()))
 }
 
 fn display_list(names: &[String]) -> String {

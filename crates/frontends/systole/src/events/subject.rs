@@ -2,10 +2,7 @@
 
 use api::Event;
 use commands::Session;
-
-/// The fields that name the nodes which an event is about, and likewise its resources.
-const NODES: [&str; 6] = ["node", "through", "target", "executor", "came", "lost"];
-const RESOURCES: [&str; 2] = ["resource", "devices"];
+use view::events::{Data, Mentions};
 
 /// The node attributes that belong to a resource begin with one of these.
 const ATTRIBUTES: [&str; 3] = ["fail-count-", "last-failure-", "master-"];
@@ -27,10 +24,10 @@ impl Subjects {
     pub fn select(&mut self, event: Event) -> Vec<Event> {
         if self.has_node(&event) && self.has_resource(&event) {
             let plan =
-                self.plan.take_if(|plan| plan.fields.get("transition") == event.fields.get("transition"));
+                self.plan.take_if(|plan| Data::of(plan).transition() == Data::of(&event).transition());
             return plan.into_iter().chain([event]).collect();
         }
-        if event.fields.contains_key("summary") {
+        if matches!(Data::of(&event), Data::Planned(_)) {
             self.plan = Some(event);
         }
         Vec::new()
@@ -38,24 +35,23 @@ impl Subjects {
 
     fn has_node(&self, event: &Event) -> bool {
         let recorder = (event.kind == "daemon").then_some(&*event.node);
-        let mut names = names(event, &NODES).chain(recorder);
+        let Mentions { nodes, text, .. } = Mentions::of(event);
+let mut names = words(text).chain(nodes).chain(recorder);
         self.nodes.is_empty() || names.any(|name| self.nodes.iter().any(|it| it.eq_ignore_ascii_case(name)))
     }
 
     fn has_resource(&self, event: &Event) -> bool {
-        let attribute = event.fields.get("name").and_then(|it| it.split('#').next());
+        let Mentions { resources, text, .. } = Mentions::of(event);
+let attribute = match Data::of(event) { Data::Attribute { name, .. } => name.split('#').next(), _ => None };
         let owner = ATTRIBUTES.iter().find_map(|prefix| attribute?.strip_prefix(prefix));
         let is_wanted = |name: &str| self.resources.iter().any(|it| it == name || it == cib::base_name(name));
-        self.resources.is_empty() || names(event, &RESOURCES).chain(owner).any(is_wanted)
+        self.resources.is_empty() || words(text).chain(resources).chain(owner).any(is_wanted)
     }
 }
 
-/// The names in these fields. A notice has nothing but its text, so each of its words counts.
-fn names<'e>(event: &'e Event, fields: &'e [&str]) -> impl Iterator<Item = &'e str> {
-    let values = |names: &'e [&str]| names.iter().filter_map(|name| event.fields.get(*name));
-    let texts = values(&["text", "request"]).chain(event.fields.is_empty().then_some(&event.message));
-    let words = texts.flat_map(|text| text.split(|it: char| !it.is_alphanumeric() && !"-_.".contains(it)));
-    values(fields).flat_map(|list| list.lines()).chain(words.map(|word| word.trim_end_matches('.')))
+/// A notice may have nothing but its text, so each of its words counts as a name.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+text.split(|it: char| !it.is_alphanumeric() && !"-_.".contains(it)).map(|word| word.trim_end_matches('.'))
 }
 
 /// Events name the primitives of a group or clone. A resource that has been deleted stands for itself.

@@ -6,7 +6,7 @@ use client::Client;
 use commands::roll::{Interruption, Roll, State, Step, Visit};
 use commands::watch::{Snapshot, Watch};
 use commands::{Problem, Session, clock};
-use view::incidents::Fields;
+use view::events::{Data, Operation};
 use view::preview::duration;
 
 use super::hosts;
@@ -45,15 +45,15 @@ struct Edge {
 }
 
 impl Edge {
-    fn of(event: &api::Event, is_promotable: bool) -> Option<Edge> {
-        let (began, failed) = (event.time_ms.saturating_sub(event.number("executed")), event.has_failed());
-        let (at, was_up, is_up) = match (event.field("action"), is_promotable) {
-            ("start" | "migrate_from", false) | ("promote", true) => (event.time_ms, false, !failed),
+    fn of(time_ms: u64, it: &Operation<'_>, is_promotable: bool) -> Option<Edge> {
+let (began, failed) = (time_ms.saturating_sub(it.executed_ms.unwrap_or(0)), it.has_failed);
+let (at, was_up, is_up) = match (it.action, is_promotable) {
+            ("start" | "migrate_from", false) | ("promote", true) => (time_ms, false, !failed),
             ("stop", false) | ("demote", true) => (began, true, false),
-            ("monitor", false) if failed => (event.time_ms, true, false),
+            ("monitor", false) if failed => (time_ms, true, false),
             _ => return None,
         };
-        Some(Edge { at, node: event.field("node").to_owned(), was_up, is_up })
+        Some(Edge { at, node: it.node.to_owned(), was_up, is_up })
     }
 }
 
@@ -105,19 +105,23 @@ pub fn measure(visit: &mut Visit, now: &Snapshot) {
     visit.ended_ms = (visit.step == Step::Done).then(now_ms);
     let events = Client::connect(Client::default_socket()).and_then(Client::past_events);
     let (Some(began), Ok((events, _))) = (visit.began_ms, events) else { return };
-    let mut by_service: BTreeMap<&str, Vec<&api::Event>> = BTreeMap::new();
-    for event in events.iter().filter(|it| it.time_ms >= began && it.is("operation_done")) {
-        by_service.entry(event.resource()).or_default().push(event);
-    }
-    let views = events.iter().filter(|it| it.time_ms >= began && it.is("view"));
-    let losses = views.flat_map(|it| it.field("lost").lines().map(|node| (it.time_ms, node)));
-    let is_fenced = |&(_, node): &(u64, &str)| {
+    let mut by_service: BTreeMap<&str, Vec<(u64, Operation<'_>)>> = BTreeMap::new();
+let mut lost = Vec::new();
+for event in events.iter().filter(|it| it.time_ms >= began) {
+match Data::of(event) {
+Data::Operation(it) => by_service.entry(it.resource).or_default().push((event.time_ms, it)),
+Data::View(it) => lost.extend(it.lost.into_iter().map(|it| (event.time_ms, it.node))),
+_ => {}
+}
+}
+let losses = lost.iter().map(|(time, node)| (*time, &**node));
+let is_fenced = |&(_, node): &(u64, &str)| {
         now.live.fencing.iter().any(|it| it.target == node && it.at_ms.unsigned_abs() >= began)
     };
     let losses = Vec::from_iter(losses.filter(is_fenced));
     let of_service = |it: &view::health::copies::Copies| {
         let events = by_service.get(&*it.service.id).into_iter().flatten();
-        let mut edges = events.filter_map(|event| Edge::of(event, it.service.promotable)).collect();
+        let mut edges = events.filter_map(|(time, result)| Edge::of(*time, result, it.service.promotable)).collect();
         add_losses(&mut edges, &losses);
         gaps(&it.service.id, edges, it.serving().map(|it| it.node.clone()).collect())
     };

@@ -7,6 +7,7 @@ use std::time::Duration;
 use api::{Event, EventQuery};
 use client::Client;
 use commands::exit;
+use view::events::{Data, Operation};
 use view::status::words;
 
 /// Execution statuses (rule 4.2.4).
@@ -83,13 +84,12 @@ struct Told {
 }
 
 fn told(event: &Event, fencing: bool) -> Option<Told> {
-    let field = |name: &str| event.fields.get(name).cloned().unwrap_or_default();
-    match event.kind.as_str() {
-        "operation" => operation(event),
-        "fence" if fencing && matches!(field("state").as_str(), "done" | "failed") => {
-            let failed = field("state") == "failed";
+    match Data::of(event) {
+Data::Operation(it) => operation(&it),
+Data::FenceDone(it) if fencing => {
+let failed = it.has_failed;
             Some(Told {
-                node: field("target"),
+                node: it.target.to_owned(),
                 resource: String::new(),
                 task: "st_notify_fence".to_owned(),
                 description: event.message.clone(),
@@ -103,12 +103,11 @@ fn told(event: &Event, fencing: bool) -> Option<Told> {
 }
 
 /// A result in the form in which Pacemaker reads it from the CIB. That has no notifications, and calls a reload a start.
-fn operation(event: &Event) -> Option<Told> {
-    let field = |name: &str| event.fields.get(name).map(String::as_str);
-    let rc: i64 = field("exit_code")?.parse().ok()?;
-    let target_rc = field("expected").and_then(|code| code.parse().ok()).unwrap_or(rc);
-    let status = (0..=LAST_STATUS).find(|number| field("status") == Some(words::execution(*number)))?;
-    let task = match field("action")? {
+fn operation(it: &Operation<'_>) -> Option<Told> {
+let rc = i64::from(it.exit_code?);
+let target_rc = it.expected.map_or(rc, i64::from);
+let status = (0..=LAST_STATUS).find(|number| it.status == words::execution(*number))?;
+let task = match it.action {
         "reload" | "reload-agent" => "start",
         "notify" => return None,
         action => action,
@@ -121,8 +120,8 @@ fn operation(event: &Event) -> Option<Told> {
         _ => words::execution(status),
     };
     Some(Told {
-        node: field("node")?.to_owned(),
-        resource: field("resource")?.to_owned(),
+        node: it.node.to_owned(),
+        resource: it.instance.to_owned(),
         task: task.to_owned(),
         description: description.to_owned(),
         rc: rc.to_string(),

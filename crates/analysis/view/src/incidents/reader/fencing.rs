@@ -68,7 +68,7 @@ impl<'r> Reader<'r> {
         }
         let (index, requested) = (self.cause_of_fencing(target, None, ""), node.fencing.map(|it| it.0));
         let when = match requested {
-            _ if earliest < self.now => " by now; the exact time is unknown".to_owned(),
+            _ if earliest < self.now && device.is_empty() && executor.is_empty() => " by now; the exact time is unknown".to_owned(),
             Some(since) => format!(" in {}", duration(self.now.saturating_sub(since))),
             None => String::new(),
         };

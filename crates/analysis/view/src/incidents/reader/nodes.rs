@@ -128,7 +128,7 @@ impl<'r> Reader<'r> {
         let index = fencing.unwrap_or_else(|| self.begin_for(name, Predicate::Lost(how), last_seen));
         self.depart(name, state, index, last_seen);
         match how {
-            Loss::Unknown | Loss::CutOff => self.copies.lose(name, End::possible(last_seen, now, Some(index))),
+            Loss::Unknown | Loss::CutOff | Loss::Isolated => self.copies.lose(name, End::possible(last_seen, now, Some(index))),
             Loss::Down => self.copies.lose(name, End::certain(last_seen, now, Some(index))),
             Loss::Paused { from_ms, to_ms } => {
                 for id in self.copies.on(name) {

@@ -21,7 +21,7 @@ impl Reader<'_> {
 
     pub(super) fn attribute(&mut self, node: &str, name: &str, before: &str, value: &str) {
         if name == "maintenance" {
-            self.maintenance(Some(node), cib::value::is_true(value));
+            self.maintenance(Some(node), cib::value::is_true(Some(value)));
         }
         if self.trouble(node).is_some() {
             return;

@@ -267,6 +267,8 @@ export interface Outage {
   ended_ms: number | null;
   at_least_ms: number;
   length: string;
+  in_gap: boolean;
+  obstacle: string | null;
 }
 
 export interface Incident {
@@ -279,6 +281,7 @@ export interface Incident {
   more: number;
   outages: Outage[];
   prevention: string[];
+  unknown: string[];
   plan: number | null;
 }
 

@@ -11,9 +11,11 @@
 
   const { item }: { item: number } = $props();
   const only = parameter('only');
-  const fits = (it: Incident) => (item ? it.time_ms === item : it.failure || !only.value);
+  // a link has the time at which this node recorded it; another node may have been earlier
+  const SAME_MS = 3000;
+  const fits = (it: Incident) => (item ? Math.abs(it.time_ms - item) <= SAME_MS : it.failure || !only.value);
 
-  const stillDown = (it: Incident) => it.outages.filter((outage) => outage.ended_ms === null).map((outage) => outage.service);
+  const stillDown = (it: Incident) => it.outages.filter((outage) => outage.ended_ms === null && !outage.in_gap).map((outage) => outage.service);
 
   function outcome(it: Incident) {
     const [longest] = [...it.outages].sort((one, other) => other.at_least_ms - one.at_least_ms);
@@ -37,7 +39,7 @@
     <Choice label="Causes" none="failures and changes" names={['failures']} bind:value={only.value} />
   </div>
 {/if}
-<Data path={item ? `/data/incidents?to=${item}` : routeInPeriod('incidents')}>
+<Data path={item ? `/data/incidents?to=${item + SAME_MS}` : routeInPeriod('incidents')}>
   {#snippet children(incidents: Incident[])}
     {#each grouped(incidents.filter(fits)) as [it, ...earlier], index}
       <article class="card" aria-label={it.cause}>
@@ -61,8 +63,9 @@
             {#if it.more}<li>and {it.more} more</li>{/if}
           </ol>
           {#each it.outages.slice(0, 20) as outage}
-            <p><a href={linkTo('resource', outage.service)}>{outage.service}</a> <span class="pill {outage.ended_ms === null && it.failure ? 'bad' : 'notable'}">{outage.length}</span></p>
+            <p><a href={linkTo('resource', outage.service)}>{outage.service}</a> <span class="pill {outage.ended_ms === null && it.failure ? 'bad' : 'notable'}">{outage.length}</span>{#if outage.obstacle} <span>kept down by: {outage.obstacle}</span>{/if}</p>
           {/each}
+          {#each it.unknown as text}<p class="quiet">Unknown: {text}.</p>{/each}
           {#each it.prevention as text}<p class="quiet">{text}.</p>{/each}
           {#if earlier.length}<p>Earlier: {#each earlier as other}<a class="spaced" href={linkTo('history', 'incidents', other.time_ms)}>{when(other.time_ms)}</a>{/each}</p>{/if}
           <div class="bar">

@@ -1,0 +1,83 @@
+//! Incidents as text.
+
+use commands::colour::{self, Colour};
+use commands::{clock, plain};
+use view::incidents::record::Gap;
+use view::incidents::{Incident, Outage, Step, where_to_ask};
+
+/// So many gaps are listed, the longest first. A shorter one than this, in milliseconds, is not.
+const MAX_GAPS: usize = 8;
+const MIN_GAP: u64 = 2000;
+
+pub(super) fn moment(time_ms: u64) -> String {
+    format!("{} {}", clock::day(time_ms), clock::time_of_day(time_ms).split('.').next().unwrap_or_default())
+}
+
+/// Without the date, if that is the one of `before`.
+fn moment_after(before: u64, time_ms: u64) -> String {
+    let text = moment(time_ms);
+    text.strip_prefix(&format!("{} ", clock::day(before))).unwrap_or(&text).to_owned()
+}
+
+fn paint(colour: Colour, text: &str) -> String {
+    if colour::wanted() { colour::paint(colour, text) } else { text.to_owned() }
+}
+
+pub(super) fn incident(it: &Incident) {
+    let title = format!("{}  {}", moment(it.time_ms), plain(&it.cause));
+    println!("{}", paint(if it.failure { Colour::Red } else { Colour::Bold }, &title));
+    for quote in &it.quotes {
+        let (text, time) = (quote.words(), moment_after(it.time_ms, quote.time_ms));
+        let lines = Vec::from_iter(text.lines().map(plain)).join("\n    |           ");
+        let place = quote.place().map(|it| paint(Colour::Dim, &format!("  ({})", plain(&it))));
+        println!("    | {}  {lines}{}", paint(Colour::Dim, &time), place.unwrap_or_default());
+    }
+    for step in &it.steps {
+        println!("  {}  {}", paint(Colour::Dim, &moment_after(it.time_ms, step.time_ms)), of_step(step));
+    }
+    if it.more > 0 {
+        println!("  and {} more steps", it.more);
+    }
+    if it.open {
+        println!("  The record ends before the cluster became idle.");
+    }
+    for outage in &it.outages {
+        println!("  Downtime: {}", plain(&of_outage(outage)));
+        outage.obstacle.iter().for_each(|it| println!("            kept down by: {}", plain(it)));
+    }
+    it.unknown.iter().for_each(|it| println!("  Unknown: {}", plain(it)));
+    it.prevention.iter().for_each(|it| println!("  -> {}", plain(it)));
+    println!();
+}
+
+fn of_step(step: &Step) -> String {
+    match &step.changes[..] {
+        [] if step.failure => paint(Colour::Yellow, &plain(&step.text)),
+        [] => plain(&step.text).into_owned(),
+        changes => format!("decided: {}", Vec::from_iter(changes.iter().map(|it| plain(it))).join("\n                     ")),
+    }
+}
+
+fn of_outage(Outage { service, length, from, to, in_gap, .. }: &Outage) -> String {
+    match to {
+        Some(to) if *in_gap => format!("{service} was {length}; it was last seen on {from}, and next on {to}"),
+        Some(to) if to == from => format!("{service} was {length}, on {to}"),
+        Some(to) => format!("{service} was {length}, and went from {from} to {to}"),
+        None => format!("{service} is {length}; it was last seen on {from}"),
+    }
+}
+
+/// What is unknown because of these gaps.
+pub(super) fn gaps(gaps: &[&Gap]) -> Vec<String> {
+    let length = |it: &Gap| it.to_ms.saturating_sub(it.from_ms);
+    let mut gaps = Vec::from_iter(gaps.iter().copied().filter(|it| length(it) >= MIN_GAP));
+    gaps.sort_by_key(|it| std::cmp::Reverse(length(it)));
+    let more = gaps.split_off(gaps.len().min(MAX_GAPS)).len();
+    gaps.sort_by_key(|it| it.from_ms);
+    let line = |it: &Gap| {
+        let place = if it.covered.is_empty() { String::new() } else { format!(" outside {}", it.covered.join(", ")) };
+        let (from, to) = (moment(it.from_ms), moment_after(it.from_ms, it.to_ms));
+        format!("what happened{place} from {from} to {to}: {}", where_to_ask(it))
+    };
+    gaps.into_iter().map(line).chain((more > 0).then(|| format!("shorter gaps ({more}); --json lists all"))).collect()
+}
