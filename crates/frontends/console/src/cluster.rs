@@ -7,6 +7,7 @@ use std::time::Duration;
 use client::Client;
 use commands::Problem;
 use commands::files::parse;
+use view::events::Data;
 
 use crate::journal::Journal;
 use crate::picture::{Picture, Scene};
@@ -34,6 +35,8 @@ pub struct Cluster {
     /// Used while access control hides something from this user.
     own: Mutex<Cache>,
     common: Arc<Common>,
+    /// The events of all members, with the time of the join after which they were fetched.
+    records: Mutex<Option<(u64, Arc<Vec<api::Event>>)>>,
 }
 
 /// Users who may read everything share one copy, so that twenty of them cost the node as much as one.
@@ -83,7 +86,13 @@ impl Cluster {
 
     /// With the rights of the user whose session has this key.
     pub fn live(sockets: Vec<PathBuf>, session: Option<String>, common: Arc<Common>) -> Cluster {
-        Cluster { way: Way { sockets, session }, saved: None, own: Mutex::default(), common }
+        Cluster {
+            way: Way { sockets, session },
+            saved: None,
+            records: Mutex::default(),
+            own: Mutex::default(),
+            common,
+        }
     }
 
     pub fn way(&self) -> &Way {
@@ -125,6 +134,27 @@ impl Cluster {
         let picture = cache.picture(&mut client, &live)?;
         let events = cache.journal.update(|| self.client(), &live)?;
         Ok(Scene { picture, live: Some(live), rights, events, past: None, label: "" })
+    }
+
+    /// The events of all members. They differ only about times before the last join, so they are fetched once after each.
+    pub fn records(&self, scene: &Scene) -> Arc<Vec<api::Event>> {
+        if scene.live.is_none() || !scene.rights.read_all {
+            return Arc::default();
+        }
+        let joined = scene
+            .events
+            .iter()
+            .rfind(|it| matches!(Data::of(it), Data::Joined(_)))
+            .map_or(0, |it| it.time_ms);
+        let fetch = || {
+            let mut events = self.client().ok()?.cluster_events().ok()?.events;
+            // the user's permission for evidence may end before the next join
+            events.retain(|it| !it.is_evidence());
+            Some((joined, Arc::new(events)))
+        };
+        let mut known = lock(&self.records);
+        *known = known.take().filter(|it| it.0 == joined).or_else(fetch);
+        known.as_ref().map(|it| it.1.clone()).unwrap_or_default()
     }
 
     /// The saved input of this name; in a report, the one that is nearest to a time in seconds.

@@ -40,7 +40,10 @@ pub struct Outcome {
 impl Outcome {
     fn of(event: &api::Event) -> Option<Outcome> {
         let Data::Operation(it) = Data::of(event) else { return None };
-let state = match it.action { _ if it.has_failed => "failed", "start" => "started", "stop" => "stopped",
+        let state = match it.action {
+            _ if it.has_failed => "failed",
+            "start" => "started",
+            "stop" => "stopped",
             _ => return None,
         };
         let [resource, node] = [it.resource, it.node].map(str::to_owned);

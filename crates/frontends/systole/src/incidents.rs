@@ -62,10 +62,11 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
     });
     drop(progress);
     let from = past.events.first().map(|it| it.time_ms);
-    let gaps = past.record.gaps.iter().filter(|it| it.from_ms <= *period.end() && it.to_ms >= *period.start());
-let gaps = Vec::from_iter(gaps.filter(|it| !it.is_cluster_down));
-let unknown = [print::gaps(&gaps), past.unknown.clone()].concat();
-if arguments.format.is_json() {
+    let gaps =
+        past.record.gaps.iter().filter(|it| it.from_ms <= *period.end() && it.to_ms >= *period.start());
+    let gaps = Vec::from_iter(gaps.filter(|it| !it.is_cluster_down));
+    let unknown = [print::gaps(&gaps), past.unknown.clone()].concat();
+    if arguments.format.is_json() {
         let end = from.map(|_| past.context.end_ms);
         println!(
             "{:#}",
@@ -114,14 +115,16 @@ fn read(path: Option<&std::path::PathBuf>) -> Result<(Past, Option<Client>), Pro
         Ok(mut source) => {
             let mut client = Client::connect(Client::default_socket())?;
             let context = view::incidents::Context {
-end_ms: now,
-detection_ms: client.status()?.failover.map(|it| it.token_ms + it.consensus_ms),
-changes: source.session().map(commands::Session::history).unwrap_or_default().into(),
-..Default::default()
-};
-let events = Client::connect(Client::default_socket())?.past_events()?.0;
-let past = Past::of_events_in(context, &events, Some(&source.document));
-Ok((past, Some(client)))
+                end_ms: now,
+                detection_ms: client.status()?.failover.map(|it| it.token_ms + it.consensus_ms),
+                changes: source.session().map(commands::Session::history).unwrap_or_default().into(),
+                ..Default::default()
+            };
+            let all = Client::connect(Client::default_socket())?.cluster_events()?;
+            let mut past = Past::of_events_in(context, &all.events, Some(&source.document));
+            past.unknown
+                .extend(all.missing.iter().map(|it| format!("the record of {}: {}", it.node, it.reason)));
+            Ok((past, Some(client)))
         }
         // a fenced host may have come back without its cluster manager
         Err(problem) if problem.cause == Cause::NotRunning => {

@@ -14,7 +14,7 @@ use xml::Document;
 /// The stored events of each node, with those that the others have sent it after a join.
 #[derive(Default)]
 pub struct EventLogs {
-    pub stored: BTreeMap<String, Vec<Event>>,
+    stored: BTreeMap<String, Vec<Event>>,
     /// So many of the world's events have been looked at.
     read: usize,
 }
@@ -33,7 +33,7 @@ impl EventLogs {
             });
             for (name, events) in new {
                 let joins = events.iter().map(Data::of).rfind(|it| matches!(it, Data::Joined(_)));
-let Some(Data::Joined(join)) = joins else { continue };
+                let Some(Data::Joined(join)) = joins else { continue };
                 let shared = gaps::to_share(name, &self.stored[name], events.len());
                 for member in join.members {
                     let stored = self.stored.entry(member.to_owned()).or_default();
@@ -46,9 +46,9 @@ let Some(Data::Joined(join)) = joins else { continue };
     }
 
     /// From the records of these nodes.
-pub fn incidents(&self, records: &[String], node: &Node, since: u64, now: u64) -> Value {
-let events = records.iter().filter_map(|it| self.stored.get(it)).flatten().cloned().collect();
-let mut past = Past::of_events(events, Some(&document(node)), now);
+    pub fn incidents(&self, records: &[String], node: &Node, since: u64, now: u64) -> Value {
+        let events = records.iter().filter_map(|it| self.stored.get(it)).flatten().cloned().collect();
+        let mut past = Past::of_events(events, Some(&document(node)), now);
         past.context.detection_ms = Some(DETECTION);
         json!({ "unknown": past.unknown, "incidents": past.incidents(&(since..=now)) })
     }
@@ -63,7 +63,7 @@ fn document(node: &Node) -> Document {
 
 /// The nodes whose records `incidents` gets there.
 pub fn members(node: &Node) -> Vec<String> {
-daemon::status_of(node.status()).members.into_iter().map(|it| it.name).collect()
+    daemon::status_of(node.status()).members.into_iter().filter(|it| it.online).map(|it| it.name).collect()
 }
 
 pub fn status(node: &Node, now: u64) -> Value {

@@ -41,7 +41,6 @@ fn grade(scenario: &str, truth: Truth, falsify: fn(&mut Value)) -> Vec<Grades> {
             grader.failover(name, status, time);
         }
         logs.update(world);
-if let Ok(f) = env::var("DUMP") { fs::write(f, serde_json::json!([logs.stored, truth]).to_string()).unwrap(); } // TEMP
 
         let awake = world.hosts.values().filter(|host| !world.bus.frozen.contains(&host.id));
         for (name, node) in awake.filter_map(|host| Some((&host.name, host.node.as_ref()?))) {
@@ -51,8 +50,6 @@ if let Ok(f) = env::var("DUMP") { fs::write(f, serde_json::json!([logs.stored, t
             before.insert(name.clone(), status);
             if let Some(since) = since.filter(|_| is_repaired) {
                 let mut incidents = logs.incidents(&answers::members(node), node, since, time);
-if env::var_os("ALONE").is_some() { incidents = logs.incidents(std::slice::from_ref(name), node, since, time); } // TEMP
-if env::var_os("SHOW").is_some() { println!("ANSWER {} {name} {since} {incidents}", steps.len() - 1); } // TEMP
 
                 falsify(&mut incidents);
                 grader.incidents(name, &incidents);
@@ -92,9 +89,7 @@ fn statements_are_true_or_known_to_be_wrong() {
                 .iter()
                 .filter(|_| chosen.is_some())
                 .for_each(|it| println!("{case}: {}: {}", it.check, it.text));
-            differences.extend(
-                known.differences(&case, &grades.findings)
-            );
+            differences.extend(known.differences(&case, &grades.findings));
             lines.extend(KnownFaults::line(&case, &grades.findings).map(|it| it + "\n"));
             total.add(grades);
         }

@@ -3,7 +3,8 @@
 use api::Event;
 
 use super::{
-    Action, Asker, Configured, Data, End, Fence, Joined, MemberEnd, Mentions, Operation, Planned, Start, View, details, sentences,
+    Action, Asker, Configured, Data, End, Fence, Joined, MemberEnd, Mentions, Operation, Planned, Start,
+    View, details, sentences,
 };
 
 impl<'e> Data<'e> {
@@ -17,18 +18,26 @@ impl<'e> Data<'e> {
             "shutdown_requested" => Data::ShutdownRequested { node: it.text("node"), asker: it.asker() },
             "cib_changed" if it.is("configuration") => Data::Configured(it.configured()),
             "requested" => Data::Requested { request: it.text("request") },
-            "attribute_changed" => Data::Attribute { node: it.text("node"), name: it.text("name"), value: it.text("value") },
+            "attribute_changed" => {
+                Data::Attribute { node: it.text("node"), name: it.text("name"), value: it.text("value") }
+            }
             "planned" => Data::Planned(it.planned()),
             "action_started" => Data::ActionStarted(it.action()),
             "operation_done" => Data::Operation(it.operation()),
             "transition_done" => Data::TransitionDone { transition: it.text("transition") },
             "fence_started" => Data::FenceStarted(it.fence()),
             "fence_done" => Data::FenceDone(it.fence()),
-            "interlock" => Data::Interlock { resource: it.resource(), node: it.text("node"), is_refused: it.is("refused") },
+            "interlock" => Data::Interlock {
+                resource: it.resource(),
+                node: it.text("node"),
+                is_refused: it.is("refused"),
+            },
             "settled" => Data::Settled,
             "events_received" => Data::EventsReceived,
             "notice" => it.notice(),
-            _ if event.kind == "plan-input" => Data::PlanInput { transition: it.text("transition"), file: it.text("file") },
+            _ if event.kind == "plan-input" => {
+                Data::PlanInput { transition: it.text("transition"), file: it.text("file") }
+            }
             _ if event.kind == "daemon" => sentences::exit(&event.message).unwrap_or(Data::Other),
             _ => Data::Other,
         }
@@ -190,11 +199,15 @@ impl<'e> Fields<'e> {
     fn notice(self) -> Data<'e> {
         let message = &self.0.message;
         match self.text("topic") {
-            "silence" => Data::Silence { nodes: self.list("nodes"), silent_ms: self.parsed("silent_ms").unwrap_or(0) },
+            "silence" => {
+                Data::Silence { nodes: self.list("nodes"), silent_ms: self.parsed("silent_ms").unwrap_or(0) }
+            }
             "second_copy" => Data::SecondCopy { resource: self.resource(), nodes: self.list("nodes") },
             "evidence" => sentences::evidence(message),
             _ if self.0.is_failover_summary() => sentences::failover(message),
-            "" => sentences::silence(message).or_else(|| sentences::second_copy(message)).unwrap_or(Data::Other),
+            "" => {
+                sentences::silence(message).or_else(|| sentences::second_copy(message)).unwrap_or(Data::Other)
+            }
             _ => Data::Other,
         }
     }

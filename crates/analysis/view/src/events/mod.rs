@@ -17,28 +17,61 @@ pub enum Data<'e> {
     /// The daemon that wrote the event has started.
     Started(Start),
     /// It is exiting.
-    Exiting { end: End, reason: &'e str, has_lost_corosync: bool },
+    Exiting {
+        end: End,
+        reason: &'e str,
+        has_lost_corosync: bool,
+    },
     View(View<'e>),
     Joined(Joined<'e>),
-    ShutdownRequested { node: &'e str, asker: Asker<'e> },
+    ShutdownRequested {
+        node: &'e str,
+        asker: Asker<'e>,
+    },
     Configured(Configured<'e>),
-    Requested { request: &'e str },
+    Requested {
+        request: &'e str,
+    },
     /// An empty `value` removes it.
-    Attribute { node: &'e str, name: &'e str, value: &'e str },
+    Attribute {
+        node: &'e str,
+        name: &'e str,
+        value: &'e str,
+    },
     Planned(Planned<'e>),
-    PlanInput { transition: &'e str, file: &'e str },
+    PlanInput {
+        transition: &'e str,
+        file: &'e str,
+    },
     ActionStarted(Action<'e>),
     Operation(Operation<'e>),
-    TransitionDone { transition: &'e str },
+    TransitionDone {
+        transition: &'e str,
+    },
     FenceStarted(Fence<'e>),
     FenceDone(Fence<'e>),
-    Interlock { resource: &'e str, node: &'e str, is_refused: bool },
+    Interlock {
+        resource: &'e str,
+        node: &'e str,
+        is_refused: bool,
+    },
     Settled,
-    Silence { nodes: Vec<&'e str>, silent_ms: u64 },
-    SecondCopy { resource: &'e str, nodes: Vec<&'e str> },
+    Silence {
+        nodes: Vec<&'e str>,
+        silent_ms: u64,
+    },
+    SecondCopy {
+        resource: &'e str,
+        nodes: Vec<&'e str>,
+    },
     /// The message quotes a failed service or its processes.
-    Evidence { resource: &'e str, node: &'e str },
-    FailoverSummary { node: &'e str },
+    Evidence {
+        resource: &'e str,
+        node: &'e str,
+    },
+    FailoverSummary {
+        node: &'e str,
+    },
     /// Events that this node had missed were added to the stored ones.
     EventsReceived,
     Other,
@@ -227,7 +260,10 @@ pub fn from_text(text: &str) -> Vec<Event> {
         let (time, node) = time.split_once('@').unwrap_or((time, "node1"));
         let words = message.replace('+', "\n");
         let fields = Vec::from_iter(words.split(' ').filter_map(|word| word.split_once('=')));
-        Some(Event { node: node.to_owned(), ..event(time.parse().ok()?, words.split(' ').next()?, message, &fields) })
+        Some(Event {
+            node: node.to_owned(),
+            ..event(time.parse().ok()?, words.split(' ').next()?, message, &fields)
+        })
     };
     text.lines().filter_map(of_line).collect()
 }

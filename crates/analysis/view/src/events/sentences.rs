@@ -64,7 +64,8 @@ pub(super) fn is_timeout(exit_reason: &str) -> bool {
 
 /// From a line for each action. A stop and a start of one resource become a restart or a move.
 pub(super) fn changes(summary: &str) -> Vec<PlannedChange> {
-    let (mut all, others): (Vec<_>, Vec<_>) = summary.lines().filter_map(action).partition(|it| it.verb == "stop");
+    let (mut all, others): (Vec<_>, Vec<_>) =
+        summary.lines().filter_map(action).partition(|it| it.verb == "stop");
     let mut stops: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     all.iter().enumerate().for_each(|(index, it)| stops.entry(it.resource.clone()).or_default().push(index));
     for change in others {

@@ -18,7 +18,9 @@ pub(super) fn of_failure(operation: &Operation, failure: &Failure, context: &Con
     let setup = failure.exit_code.filter(|it| SETUP_ERRORS.contains(it)).map(|_| {
         format!("The agent reports a problem with the setup of {id}: run 'systole verify' on {node}")
     });
-    let is_late = |interval: &u64| *interval >= LONG_INTERVAL && failure.alarm.is_none() && failure.exit_code == Some(7);
+    let is_late = |interval: &u64| {
+        *interval >= LONG_INTERVAL && failure.alarm.is_none() && failure.exit_code == Some(7)
+    };
     let sooner = if context.is_pacemaker { "a shorter interval" } else { "fast-detection=true" };
     let late = operation.interval_ms.filter(is_late).map(|interval| {
         format!("{id} is monitored every {}; with {sooner}, a crash is noticed sooner", duration(interval))
@@ -36,7 +38,9 @@ pub(super) fn of_failed_fencing(node: &str) -> String {
 
 /// The node's own record ends without a shutdown, and before any fencing.
 pub(super) fn of_dead_host(node: &str) -> String {
-    format!("The record of {node} ends abruptly before its loss: see 'journalctl -b -1 -e' there, and its BMC or hypervisor")
+    format!(
+        "The record of {node} ends abruptly before its loss: see 'journalctl -b -1 -e' there, and its BMC or hypervisor"
+    )
 }
 
 pub(super) fn of_second_copy(id: &str) -> String {
@@ -46,5 +50,10 @@ pub(super) fn of_second_copy(id: &str) -> String {
 /// For a change that follows from the return of a node.
 pub(super) fn of_return(change: &Change, context: &Context) -> Option<String> {
     let is_loose = change.verb == Verb::Move && !context.services.get(&change.resource)?.is_sticky;
-    is_loose.then(|| format!("{} has no resource-stickiness; enough of it prevents the move when a node returns", change.resource))
+    is_loose.then(|| {
+        format!(
+            "{} has no resource-stickiness; enough of it prevents the move when a node returns",
+            change.resource
+        )
+    })
 }

@@ -76,8 +76,16 @@ impl Cause {
             (Link::Sequel, self.incident.open && self.affected.contains(id)),
             (Link::Family, is_related && (is_fault || self.incident.open)),
             (Link::NearbySetting, is_setting && (is_related || is_general && is_origin)),
-            (Link::Destination, (is_setting || kind == Kind::Join) && is_general && self.nodes.contains(&change.to)),
-            (Link::Timing, is_new && is_general && (is_setting && self.nodes.is_empty() || kind == Kind::Join && change.from.is_empty())),
+            (
+                Link::Destination,
+                (is_setting || kind == Kind::Join) && is_general && self.nodes.contains(&change.to),
+            ),
+            (
+                Link::Timing,
+                is_new
+                    && is_general
+                    && (is_setting && self.nodes.is_empty() || kind == Kind::Join && change.from.is_empty()),
+            ),
         ];
         links.into_iter().find(|it| it.1).map(|it| it.0)
     }

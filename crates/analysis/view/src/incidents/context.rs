@@ -66,8 +66,10 @@ impl Context {
                 false => _ = self.nodes.insert(node.name.to_string(), node.online),
             }
         }
-        let elements = || document.root_element().child("configuration").into_iter().flat_map(|it| it.descendants());
-        let named = elements().flat_map(|it| ["attribute", "score-attribute", "node-attribute"].map(|name| it.attr(name)));
+        let elements =
+            || document.root_element().child("configuration").into_iter().flat_map(|it| it.descendants());
+        let named = elements()
+            .flat_map(|it| ["attribute", "score-attribute", "node-attribute"].map(|name| it.attr(name)));
         self.attributes = named.flatten().map(str::to_owned).collect();
         self.learn_references(document, "tags");
         self.learn_references(document, "constraints");
@@ -87,13 +89,15 @@ impl Context {
         for parent in around(model, id).skip(1) {
             self.members.entry(parent.configured_id.to_string()).or_default().insert(name.clone());
         }
-        let monitors = scheduler::state::operations(model, id).iter().filter(|it| it.is_enabled() && it.interval > 0);
+        let monitors =
+            scheduler::state::operations(model, id).iter().filter(|it| it.is_enabled() && it.interval > 0);
         let service = self.services.entry(name).or_default();
         let is_for_promoted = |role: Option<&str>| matches!(role, Some("Promoted" | "Master"));
-let monitors = monitors.filter(|it| is_for_promoted(it.attributes.get("role")) == is_promotable);
-service.interval_ms = monitors.map(|it| it.interval).min();
+        let monitors = monitors.filter(|it| is_for_promoted(it.attributes.get("role")) == is_promotable);
+        service.interval_ms = monitors.map(|it| it.interval).min();
         service.is_sticky = it.stickiness > cib::value::Score::ZERO;
-        service.is_up |= !it.failed && serves(model, id) && it.active_on.iter().any(|it| model.nodes[*it].online);
+        service.is_up |=
+            !it.failed && serves(model, id) && it.active_on.iter().any(|it| model.nodes[*it].online);
     }
 
     fn learn_references(&mut self, document: &Document, section: &str) {
@@ -168,9 +172,13 @@ pub fn seen(model: &Model<'_>) -> Vec<What> {
     let mut unclear = BTreeSet::new();
     for (id, it) in model.resources.iter().filter(|it| it.1.is_primitive() && !it.1.is_fence_device) {
         let (nodes, probed) = places.entry(&it.configured_id).or_default();
-        nodes.extend(it.active_on.iter().filter(|_| serves(model, id)).map(|it| model.nodes[*it].name.to_string()));
+        nodes.extend(
+            it.active_on.iter().filter(|_| serves(model, id)).map(|it| model.nodes[*it].name.to_string()),
+        );
         probed.extend(it.probed_on.iter().copied());
-        unclear.extend((it.failed || it.start_pending || it.pending_task.is_some()).then_some(&*it.configured_id));
+        unclear.extend(
+            (it.failed || it.start_pending || it.pending_task.is_some()).then_some(&*it.configured_id),
+        );
     }
     let online = model.nodes.iter().filter(|it| it.1.online && !it.1.is_pacemaker_remote());
     let online = BTreeSet::from_iter(online.map(|it| it.0));

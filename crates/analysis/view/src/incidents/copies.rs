@@ -78,7 +78,13 @@ pub(super) struct Copies<'r> {
 
 impl<'r> Copies<'r> {
     pub fn new(context: &'r Context, gaps: &'r [Gap]) -> Copies<'r> {
-        Copies { context, gaps, monitoring: Monitoring::default(), services: BTreeMap::new(), lost: BTreeMap::new() }
+        Copies {
+            context,
+            gaps,
+            monitoring: Monitoring::default(),
+            services: BTreeMap::new(),
+            lost: BTreeMap::new(),
+        }
     }
 
     pub fn is_known(&self, id: &str) -> bool {
@@ -102,15 +108,19 @@ impl<'r> Copies<'r> {
         let service = self.services.get(id)?;
         let doubts: Vec<End> = Option::from_iter(service.running.values().map(|it| it.recent_doubt(now)))?;
         let end = doubts.first().copied().or_else(|| service.ended.last()?.end)?;
-        let is_long = |it: &Gap| !it.is_cluster_down && it.to_ms.min(now).saturating_sub(it.from_ms.max(end.noticed)) > LONG_GAP;
+        let is_long = |it: &Gap| {
+            !it.is_cluster_down && it.to_ms.min(now).saturating_sub(it.from_ms.max(end.noticed)) > LONG_GAP
+        };
         end.incident.filter(|_| !Gap::within(self.gaps, end.noticed, now).any(is_long))
     }
 
     /// The cluster has started or promoted it, which it does only if the copies that this one replaces are gone.
     pub fn started(&mut self, id: &'r str, node: &'r str, began: u64, now: u64) {
-        let (is_clone, is_configured) = (self.context.clones.contains(id), self.context.services.contains_key(id));
+        let (is_clone, is_configured) =
+            (self.context.clones.contains(id), self.context.services.contains_key(id));
         for other in self.places(id) {
-            let is_ending = self.copy(id, other).is_some_and(|it| it.planned.or(it.recent_doubt(now)).is_some());
+            let is_ending =
+                self.copy(id, other).is_some_and(|it| it.planned.or(it.recent_doubt(now)).is_some());
             if other == node || !is_clone && (is_configured || is_ending) {
                 self.missing(id, other, began, None);
             }
@@ -176,7 +186,9 @@ impl<'r> Copies<'r> {
             end.last_seen = Some(end.last_seen.map_or(hidden, |it| it.min(hidden)));
         }
         let interval = self.context.services.get(id).and_then(|it| it.interval_ms).unwrap_or(0);
-        let checked = |seen: u64| end.last_checked.unwrap_or_else(|| self.monitoring.last_check(id, node, seen, interval)).min(seen);
+        let checked = |seen: u64| {
+            end.last_checked.unwrap_or_else(|| self.monitoring.last_check(id, node, seen, interval)).min(seen)
+        };
         end.last_checked = end.last_seen.map(|it| checked(it).max(copy.confirmed));
         end.last_seen = end.last_seen.map(|it| it.max(copy.confirmed));
         end.down = end.down.map(|it| it.max(copy.confirmed));
@@ -189,7 +201,10 @@ impl<'r> Copies<'r> {
     pub fn missing(&mut self, id: &'r str, node: &'r str, now: u64, last_check: Option<u64>) {
         let copy = self.copy(id, node).cloned().unwrap_or_default();
         let hidden = self.gaps_of(node, copy.listed, now).next().map(|it| it.from_ms.max(copy.listed));
-        let unexplained = End { last_checked: last_check, ..End::possible(last_check.or(hidden).or(Some(copy.listed)), now, None) };
+        let unexplained = End {
+            last_checked: last_check,
+            ..End::possible(last_check.or(hidden).or(Some(copy.listed)), now, None)
+        };
         let end = copy.planned.or(copy.recent_doubt(now)).unwrap_or(unexplained);
         self.end(id, node, End { down: Some(now), ..end });
     }
@@ -220,7 +235,9 @@ impl<'r> Copies<'r> {
                 }
             }
         }
-        self.services.into_iter().map(|(id, it)| (id, it.ended.into_iter().chain(it.running.into_values()).collect()))
+        self.services
+            .into_iter()
+            .map(|(id, it)| (id, it.ended.into_iter().chain(it.running.into_values()).collect()))
     }
 
     fn apply(&mut self, id: &'r str, node: &'r str, end: End) {
@@ -251,7 +268,8 @@ impl<'r> Copies<'r> {
     /// The gaps that hide what happened on a node in a period.
     fn gaps_of(&self, node: &'r str, from: u64, to: u64) -> impl Iterator<Item = &'r Gap> + use<'r> {
         let length = move |it: &Gap| it.to_ms.min(to).saturating_sub(it.from_ms.max(from));
-        Gap::within(self.gaps, from, to).filter(move |it| length(it) >= SHORT_GAP && !it.covered.iter().any(|it| it == node))
+        Gap::within(self.gaps, from, to)
+            .filter(move |it| length(it) >= SHORT_GAP && !it.covered.iter().any(|it| it == node))
     }
 }
 

@@ -31,11 +31,13 @@ pub fn explained(cib: &Cib, now: Clock) -> Vec<Change> {
     let mut model = model(cib, now);
     scheduler::schedule(&mut model);
     let mut left = 0..EXPLAINED;
-changes(&model, |change| { of_node(&model, change).or_else(|| {
+    changes(&model, |change| {
+        of_node(&model, change).or_else(|| {
             let is_pushed = matches!(change.verb, Verb::Move | Verb::Migrate | Verb::Stop);
             let origin = change.origin.filter(|_| is_pushed && left.next().is_some())?;
             of_scores(cib, now, &model.resources[change.resource].id, &model.nodes[origin].name)
-        }) })
+        })
+    })
 }
 
 /// The state of the node that a resource leaves.
@@ -84,12 +86,16 @@ fn of_scores(cib: &Cib, now: Clock, id: &str, origin: &str) -> Option<String> {
 fn changes(model: &Model<'_>, mut explain: impl FnMut(&ResourceChange) -> Option<String>) -> Vec<Change> {
     let summary = &model.actions_extra.summary;
     let name = |node: Option<_>| node.map_or("", |it| &*model.nodes[it].name).to_owned();
-    let fences = summary.nodes.iter().filter(|it| model.nodes[it.node].unclean || model.nodes[it.node].is_guest()).map(|it| Change {
-        verb: record::Verb::Fence,
-        from: name(Some(it.node)),
-        reason: it.reason.to_string(),
-        ..Change::default()
-    });
+    let fences = summary
+        .nodes
+        .iter()
+        .filter(|it| model.nodes[it.node].unclean || model.nodes[it.node].is_guest())
+        .map(|it| Change {
+            verb: record::Verb::Fence,
+            from: name(Some(it.node)),
+            reason: it.reason.to_string(),
+            ..Change::default()
+        });
     let services = summary.resources.iter().filter(|it| !model.resources[it.resource].is_fence_device);
     let changes = services.filter_map(|it| {
         let resource = &model.resources[it.resource];
@@ -123,7 +129,10 @@ pub fn obstacles(cib: &Cib, now: Clock) -> BTreeMap<String, String> {
     // a replica that is not promoted says more than an instance without a node
     shortcomings.sort_by_key(|it| it.shortfall != why::Shortfall::Unpromoted);
     for it in shortcomings {
-        let known = it.obstacles.iter().filter(|it| !it.is_surplus() && !matches!(it.cause, Cause::Unexplained { .. }));
+        let known = it
+            .obstacles
+            .iter()
+            .filter(|it| !it.is_surplus() && !matches!(it.cause, Cause::Unexplained { .. }));
         let reasons = Vec::from_iter(known.take(MAX_OBSTACLES).map(why::Obstacle::short));
         if !reasons.is_empty() {
             all.entry(cib::base_name(&it.name).to_owned()).or_insert_with(|| reasons.join("; "));

@@ -29,7 +29,11 @@ pub(super) fn attach(causes: &mut [Cause], quotes: &[Quote], context: &Context) 
     for incident in causes.iter_mut().map(|it| &mut it.incident) {
         incident.quotes.sort_by_key(|it| (it.time_ms, it.line));
         incident.evidence = incident.quotes.iter().map(in_words).collect();
-        incident.quotes.iter().filter_map(|it| it.advice.clone()).for_each(|it| add_line(&mut incident.prevention, it));
+        incident
+            .quotes
+            .iter()
+            .filter_map(|it| it.advice.clone())
+            .for_each(|it| add_line(&mut incident.prevention, it));
     }
 }
 

@@ -103,7 +103,8 @@ impl Step {
     pub fn decide(&mut self, mut changes: Vec<Change>, mask: &cib::mask::Mask) {
         changes.sort_by_key(|it| it.verb);
         let more = changes.len().checked_sub(MAX_LINES + 1).map(|it| format!("and {} more", it + 1));
-        self.changes = changes.iter().take(MAX_LINES).map(|it| mask.text(&it.to_string())).chain(more).collect();
+        self.changes =
+            changes.iter().take(MAX_LINES).map(|it| mask.text(&it.to_string())).chain(more).collect();
         self.text = format!("decided: {}", self.changes.join("; "));
         self.decided = changes;
     }

@@ -30,8 +30,10 @@ impl Monitoring {
 
     /// The earliest possible time of the last monitor before a moment.
     pub fn last_check(&self, id: &str, node: &str, moment: u64, interval: u64) -> u64 {
-        let pauses = Vec::from_iter(maintenance(id, node).into_iter().chain([Pause::Absence(node.to_owned())]));
-        let earlier = |moment: &u64| pauses.iter().filter_map(|it| self.just_before(it, *moment, interval)).min();
+        let pauses =
+            Vec::from_iter(maintenance(id, node).into_iter().chain([Pause::Absence(node.to_owned())]));
+        let earlier =
+            |moment: &u64| pauses.iter().filter_map(|it| self.just_before(it, *moment, interval)).min();
         std::iter::successors(Some(moment), earlier).last().unwrap_or(moment).saturating_sub(interval)
     }
 

@@ -38,7 +38,12 @@ pub struct Outage {
 }
 
 /// Oldest first. A time in which some copy may have run throughout is not an outage.
-pub(super) fn of_service(id: &str, mut copies: Vec<Copy<'_>>, gaps: &[Gap], context: &Context) -> Vec<Outage> {
+pub(super) fn of_service(
+    id: &str,
+    mut copies: Vec<Copy<'_>>,
+    gaps: &[Gap],
+    context: &Context,
+) -> Vec<Outage> {
     copies.sort_by_key(|it| it.since);
     let mut all = Vec::new();
     let mut last: Option<(&str, End)> = None;
@@ -60,12 +65,20 @@ fn later<'r>(one: (&'r str, End), other: (&'r str, End)) -> (&'r str, End) {
     (node, End { down: end.down.and(one.1.down.max(other.1.down)), ..end })
 }
 
-fn between(id: &str, from: &str, end: End, next: Option<&Copy<'_>>, gaps: &[Gap], context: &Context) -> Outage {
+fn between(
+    id: &str,
+    from: &str,
+    end: End,
+    next: Option<&Copy<'_>>,
+    gaps: &[Gap],
+    context: &Context,
+) -> Outage {
     let (began_ms, ended_ms) = (end.down.unwrap_or(end.noticed), next.map(|it| it.since));
     let (first, last) = (end.last_seen.unwrap_or(began_ms), ended_ms.unwrap_or(context.end_ms));
     let gap_after = |time| Gap::within(gaps, time, last).find(|it| !it.is_cluster_down && it.to_ms > time);
     let is_down_now = next.is_none() && context.services.get(id).is_some_and(|it| !it.is_up);
-    let down_until = next.map(|it| it.earliest).or(is_down_now.then_some(last)).filter(|_| end.down.is_some());
+    let down_until =
+        next.map(|it| it.earliest).or(is_down_now.then_some(last)).filter(|_| end.down.is_some());
     let down_until = down_until.unwrap_or(0).min(gap_after(began_ms).map_or(u64::MAX, |it| it.from_ms));
     let mut outage = Outage {
         service: id.to_owned(),
@@ -75,7 +88,9 @@ fn between(id: &str, from: &str, end: End, next: Option<&Copy<'_>>, gaps: &[Gap]
         last_seen_ms: end.last_checked,
         ended_ms,
         at_least_ms: down_until.saturating_sub(began_ms).saturating_sub(context.precision_ms),
-        at_most_ms: ended_ms.zip(end.last_checked).map(|(end, seen)| end.saturating_sub(seen).saturating_add(context.precision_ms)),
+        at_most_ms: ended_ms
+            .zip(end.last_checked)
+            .map(|(end, seen)| end.saturating_sub(seen).saturating_add(context.precision_ms)),
         unmonitored_ms: end.last_checked.map_or(0, |it| first.saturating_sub(it)),
         in_gap: gap_after(first).is_some(),
         length: String::new(),
@@ -97,10 +112,14 @@ impl Outage {
     fn range(&self) -> String {
         let least = (self.at_least_ms >= NEGLIGIBLE).then(|| duration(self.at_least_ms));
         let Some(at_most_ms) = self.at_most_ms else {
-            return least.map_or_else(|| "down for an unknown time".to_owned(), |it| format!("down for at least {it}"));
+            return least.map_or_else(
+                || "down for an unknown time".to_owned(),
+                |it| format!("down for at least {it}"),
+            );
         };
         let (most, worst) = (duration(at_most_ms.saturating_sub(self.unmonitored_ms)), duration(at_most_ms));
-        let unnoticed = if worst == most { String::new() } else { format!(" ({worst} if it had failed unnoticed)") };
+        let unnoticed =
+            if worst == most { String::new() } else { format!(" ({worst} if it had failed unnoticed)") };
         match least {
             _ if self.in_gap => format!("down for an unknown part of {worst}"),
             Some(least) if least == most => format!("down for {most}{unnoticed}"),

@@ -82,34 +82,84 @@ impl Fact {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum What {
     Started(Start),
-    Joined { node: String },
-    ShutdownRequested { node: String, by: String },
+    Joined {
+        node: String,
+    },
+    ShutdownRequested {
+        node: String,
+        by: String,
+    },
     /// After a clean shutdown.
-    Left { node: String },
-    Lost { node: String, last_seen_ms: Option<u64>, how: Loss },
+    Left {
+        node: String,
+    },
+    Lost {
+        node: String,
+        last_seen_ms: Option<u64>,
+        how: Loss,
+    },
     Quorum(bool),
     Operation(Operation),
     /// All nodes that provide a service according to a CIB; for a promotable clone, those where it is promoted.
-    Seen { resource: String, nodes: Vec<String> },
+    Seen {
+        resource: String,
+        nodes: Vec<String>,
+    },
     /// More copies or primaries than are allowed.
-    SecondCopy { resource: String, nodes: Vec<String> },
+    SecondCopy {
+        resource: String,
+        nodes: Vec<String>,
+    },
     /// `input`: the name of the scheduler's input.
-    Decision { input: Option<String>, changes: Vec<Change> },
+    Decision {
+        input: Option<String>,
+        changes: Vec<Change>,
+    },
     Idle,
     /// `by`: the user or program, unless the cluster decided it.
-    FenceRequested { target: String, by: Option<String>, reason: String },
-    Fenced { target: String, device: String, executor: String },
-    FenceFailed { target: String, reason: String },
+    FenceRequested {
+        target: String,
+        by: Option<String>,
+        reason: String,
+    },
+    Fenced {
+        target: String,
+        device: String,
+        executor: String,
+    },
+    FenceFailed {
+        target: String,
+        reason: String,
+    },
     /// An empty `value` removes it.
-    Attribute { node: String, name: String, before: String, value: String },
+    Attribute {
+        node: String,
+        name: String,
+        before: String,
+        value: String,
+    },
     /// `subjects`: the resources and nodes that it concerns; empty if that may be any. `by`: such as `by ann with pcs on n1`.
-    Configured { differences: Vec<String>, subjects: Vec<String>, by: String },
+    Configured {
+        differences: Vec<String>,
+        subjects: Vec<String>,
+        by: String,
+    },
     /// Monitors end or resume for a resource or a node, or else for the cluster.
-    Maintenance { subject: Option<String>, is_on: bool },
+    Maintenance {
+        subject: Option<String>,
+        is_on: bool,
+    },
     /// A cleanup, for example.
-    Requested { text: String, resource: Option<String> },
+    Requested {
+        text: String,
+        resource: Option<String>,
+    },
     /// A step of the incident of this node or resource, or else of the current incident.
-    Note { subject: Option<String>, text: String, is_failure: bool },
+    Note {
+        subject: Option<String>,
+        text: String,
+        is_failure: bool,
+    },
 }
 
 /// The cluster manager has started on a node.
@@ -136,9 +186,12 @@ pub enum Loss {
     /// It kept running on the other side of a split.
     CutOff,
     /// It lost contact with the others, and only its own record shows that.
-Isolated,
-/// The whole host stalled, and then went on.
-    Paused { from_ms: u64, to_ms: u64 },
+    Isolated,
+    /// The whole host stalled, and then went on.
+    Paused {
+        from_ms: u64,
+        to_ms: u64,
+    },
     /// The host and its services kept running in these cases.
     CorosyncEnded,
     DaemonEnded,

@@ -6,7 +6,8 @@ use super::Context;
 use super::record::What;
 
 /// The cluster sets these itself.
-const OWN_OPTIONS: [&str; 5] = ["dc-version", "cluster-infrastructure", "have-watchdog", "cluster-name", "last-lrm-refresh"];
+const OWN_OPTIONS: [&str; 5] =
+    ["dc-version", "cluster-infrastructure", "have-watchdog", "cluster-name", "last-lrm-refresh"];
 
 /// Nothing, if the scheduler reads none of the differences. `by`: such as `by ann with pcs on n1`.
 pub fn configured(differences: &[Difference], by: String, context: &Context) -> Vec<What> {
@@ -15,7 +16,9 @@ pub fn configured(differences: &[Difference], by: String, context: &Context) -> 
         return Vec::new();
     }
     let text = |it: &&Difference| match &it.what {
-        difference::What::Setting { name, .. } if context.mask.is_secret(name) => format!("{}: {name} changed", it.id),
+        difference::What::Setting { name, .. } if context.mask.is_secret(name) => {
+            format!("{}: {name} changed", it.id)
+        }
         _ => it.to_string(),
     };
     let subjects = Option::from_iter(all.iter().map(|it| subject(it, context))).unwrap_or_default();
@@ -35,8 +38,12 @@ fn matters(it: &Difference, context: &Context) -> bool {
 /// `None` if it may concern any resource.
 fn subject(it: &Difference, context: &Context) -> Option<String> {
     // the constraint of a move is usually gone from the latest CIB
-    let moved = it.id.strip_prefix("cli-prefer-").or_else(|| Some(it.id.strip_prefix("cli-ban-")?.rsplit_once("-on-")?.0));
-    let is_known = matches!(&*it.kind, "primitive" | "node") || context.members.get(&it.id).is_some_and(|it| !it.is_empty());
+    let moved = it
+        .id
+        .strip_prefix("cli-prefer-")
+        .or_else(|| Some(it.id.strip_prefix("cli-ban-")?.rsplit_once("-on-")?.0));
+    let is_known = matches!(&*it.kind, "primitive" | "node")
+        || context.members.get(&it.id).is_some_and(|it| !it.is_empty());
     is_known.then_some(&*it.id).or(moved).map(str::to_owned)
 }
 

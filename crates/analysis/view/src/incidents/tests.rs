@@ -64,7 +64,10 @@ fn a_crash_lies_within_the_monitor_interval_unless_it_was_watched_or_in_maintena
         ))
     };
     assert_eq!(of("", ""), ["web failed on node1 (monitor: gone); web down for 2.0 s to 12 s"]);
-    assert_eq!(of("", "detected_after=300 why=exited"), ["web failed on node1 (exited; monitor: gone); web down for 2.3 s"]);
+    assert_eq!(
+        of("", "detected_after=300 why=exited"),
+        ["web failed on node1 (exited; monitor: gone); web down for 2.3 s"]
+    );
     let maintenance = "40000 cib_changed configuration=true maintenance=true
         89000 cib_changed configuration=true maintenance=false";
     assert_eq!(of(maintenance, ""), ["web failed on node1 (monitor: gone); web down for 2.0 s to 62 s"]);
@@ -158,14 +161,20 @@ fn the_loser_of_a_fence_race_does_not_blame_the_winner() {
         9100 fence_started target=node2 client=systole
         10000@node2 fence_done target=node1
         11000@node2 start web node2";
-    assert_eq!(summary(journal), ["the network was split: node1 was cut off, and kept running; web down for 1.0 s to 2.5 s"]);
+    assert_eq!(
+        summary(journal),
+        ["the network was split: node1 was cut off, and kept running; web down for 1.0 s to 2.5 s"]
+    );
 }
 
 #[test]
 fn a_gap_is_not_counted_as_downtime_and_names_the_node_to_ask() {
     let mut record = record("1 shutdown_requested node=node1\n1000 stop web node1\n91000 start web node1");
     record.gaps.push(Gap { from_ms: 2000, to_ms: 90_000, ask: vec!["node3".to_owned()], ..Gap::default() });
-    assert_eq!(shown(&record, &context()), ["node1 requested shutdown; web down for an unknown part of 90 s"]);
+    assert_eq!(
+        shown(&record, &context()),
+        ["node1 requested shutdown; web down for an unknown part of 90 s"]
+    );
     let first = &incidents(&record, &context())[0];
     assert_eq!(first.outages[0].at_least_ms, 1000);
     assert!(first.unknown.concat().contains("run this on node3"), "{first:?}");
@@ -187,9 +196,18 @@ fn a_fencing_a_second_copy_and_a_recovery_are_incidents_even_alone() {
     assert_eq!(summary("1 fence_done target=node2"), ["fencing of node2; the cause is unknown"]);
     let doubled = summary("1 view came=node2\n2 notice topic=second_copy resource=web nodes=node1+node2");
     assert_eq!(doubled, ["a second copy of web was found: it was active on node1 and node2"]);
-    let changes = vec![Change { verb: Verb::Recover, resource: "web".into(), from: "node1".into(), ..Change::default() }];
-    let record = Record { facts: vec![Fact::at(1, What::Decision { input: None, changes })], ..Record::default() };
-    assert_eq!(shown(&record, &Context::default()), ["the cluster decided to recover web on node1; the cause is unknown"]);
+    let changes = vec![Change {
+        verb: Verb::Recover,
+        resource: "web".into(),
+        from: "node1".into(),
+        ..Change::default()
+    }];
+    let record =
+        Record { facts: vec![Fact::at(1, What::Decision { input: None, changes })], ..Record::default() };
+    assert_eq!(
+        shown(&record, &Context::default()),
+        ["the cluster decided to recover web on node1; the cause is unknown"]
+    );
 }
 
 #[test]
@@ -199,7 +217,8 @@ fn a_refusal_by_the_interlock_is_not_a_failure_of_the_resource() {
 
 #[test]
 fn quotes_and_advice_need_a_matching_fact() {
-    let mut record = record("70000 start web node1 failed=true exit_code=5\n70001 start db node1 failed=true exit_code=1");
+    let mut record =
+        record("70000 start web node1 failed=true exit_code=5\n70001 start db node1 failed=true exit_code=1");
     let quote = |time_ms: u64| Quote {
         time_ms,
         resource: Some("db".to_owned()),
@@ -216,9 +235,18 @@ fn quotes_and_advice_need_a_matching_fact() {
 
 #[test]
 fn the_records_of_nodes_with_different_clocks_count_once() {
-    let lines = ["planned transition=1", "start web node1", "planned transition=2", "stop web node1", "planned transition=3", "start web node2"];
+    let lines = [
+        "planned transition=1",
+        "start web node1",
+        "planned transition=2",
+        "stop web node1",
+        "planned transition=3",
+        "start web node2",
+    ];
     let of_node = |node: &str, ahead: usize| {
-        String::from_iter(lines.iter().enumerate().map(|(index, it)| format!("{}@{node} {it}\n", ahead + 1000 * index)))
+        String::from_iter(
+            lines.iter().enumerate().map(|(index, it)| format!("{}@{node} {it}\n", ahead + 1000 * index)),
+        )
     };
     assert_eq!(summary(&(of_node("node1", 0) + &of_node("node2", 80_000))), summary(&of_node("node1", 0)));
 }

@@ -37,14 +37,18 @@ impl Predicate {
         let (names, was) = (list(nodes), if nodes.len() == 1 { "was" } else { "were" });
         match self {
             Predicate::Lost(Loss::Unknown | Loss::Down) => format!("{names} {was} lost"),
-            Predicate::Lost(Loss::CutOff) => format!("the network was split: {names} {was} cut off, and kept running"),
+            Predicate::Lost(Loss::CutOff) => {
+                format!("the network was split: {names} {was} cut off, and kept running")
+            }
             Predicate::Lost(Loss::Isolated) => format!("{names} lost contact with the other nodes"),
-Predicate::Lost(Loss::Paused { from_ms, to_ms }) => {
+            Predicate::Lost(Loss::Paused { from_ms, to_ms }) => {
                 format!("{names} {was} lost: it stalled for {}", duration(to_ms.saturating_sub(from_ms)))
             }
             Predicate::Lost(Loss::CorosyncEnded) => format!("{names} {was} lost: Corosync ended there"),
             Predicate::Lost(Loss::DaemonEnded) => format!("the daemon ended unexpectedly on {names}"),
-            Predicate::Lost(Loss::DaemonReplaced) => format!("the daemon was upgraded or replaced on {names}"),
+            Predicate::Lost(Loss::DaemonReplaced) => {
+                format!("the daemon was upgraded or replaced on {names}")
+            }
             Predicate::Crashed => format!("{names} rebooted without a shutdown"),
             Predicate::Restarted => format!("the host or the daemon of {names} restarted without a shutdown"),
             Predicate::Missing => format!("{names} {was} missing when the cluster started again"),
@@ -78,7 +82,12 @@ pub(super) fn failure(operation: &Operation, failure: &Failure) -> String {
         }
         false => failure.reason.clone(),
     };
-    format!("{resource} failed{} ({}{action}{})", part(" on ", node), String::from_iter(alarm), part(": ", &reason))
+    format!(
+        "{resource} failed{} ({}{action}{})",
+        part(" on ", node),
+        String::from_iter(alarm),
+        part(": ", &reason)
+    )
 }
 
 /// What a successful operation does, and that in words. `None` if it changes nothing.

@@ -30,11 +30,17 @@ pub fn explain(
             let Some(number) = left.next() else { return };
             progress(&format!("Explaining decision {}", number + 1));
             // the names of the files are used again in turn
-            let is_that = |it: &Document| report::date(it).is_none_or(|date| date.abs_diff(time) <= INPUT_DELAY);
+            let is_that =
+                |it: &Document| report::date(it).is_none_or(|date| date.abs_diff(time) <= INPUT_DELAY);
             let Some(document) = load(name, time).filter(is_that) else { continue };
             let (cib, now) = (Cib::from_document(&document).0, clock::LOCAL.at(time).into());
-            let Ok(changes) = cluster_types::contain_panic(|| decisions::explained(&cib, now)) else { continue };
-            step.decide(step.decided.iter().map(|it| refined(it, &changes, context)).collect(), &context.mask);
+            let Ok(changes) = cluster_types::contain_panic(|| decisions::explained(&cib, now)) else {
+                continue;
+            };
+            step.decide(
+                step.decided.iter().map(|it| refined(it, &changes, context)).collect(),
+                &context.mask,
+            );
             if incident.failure {
                 add_obstacles(&mut incident.outages, step, &cib, now, context);
             }
@@ -44,9 +50,15 @@ pub fn explain(
 
 /// What is on record is what the cluster did. But old releases of Systole recorded a move from a lost node as a start.
 fn refined(old: &Change, changes: &[Change], context: &Context) -> Change {
-    let is_start = |it: &Change| matches!(it.verb, Verb::Start | Verb::Restart | Verb::Recover | Verb::Move | Verb::Migrate);
+    let is_start = |it: &Change| {
+        matches!(it.verb, Verb::Start | Verb::Restart | Verb::Recover | Verb::Move | Verb::Migrate)
+    };
     let is_fuller = |it: &&Change| {
-        !context.is_pacemaker && is_start(old) && is_start(it) && it.resource == old.resource && it.nodes().1 == old.to
+        !context.is_pacemaker
+            && is_start(old)
+            && is_start(it)
+            && it.resource == old.resource
+            && it.nodes().1 == old.to
     };
     let new = changes.iter().find(|it| it.is_same(old)).or_else(|| changes.iter().find(is_fuller));
     Change { is_blocked: old.is_blocked, ..new.filter(|it| !it.reason.is_empty()).unwrap_or(old).clone() }
@@ -54,15 +66,23 @@ fn refined(old: &Change, changes: &[Change], context: &Context) -> Change {
 
 /// Asks `why` about the services that a decision left down.
 fn add_obstacles(outages: &mut [Outage], step: &Step, cib: &Cib, now: Clock, context: &Context) {
-    let is_recovered = |id: &str| {
-        let mut own = step.decided.iter().filter(|it| it.resource == id && !it.is_blocked);
-        own.any(|it| if context.promotable.contains(id) { it.verb == Verb::Promote } else { it.verb > Verb::Stop })
-    };
+    let is_recovered =
+        |id: &str| {
+            let mut own = step.decided.iter().filter(|it| it.resource == id && !it.is_blocked);
+            own.any(|it| {
+                if context.promotable.contains(id) { it.verb == Verb::Promote } else { it.verb > Verb::Stop }
+            })
+        };
     let stays_down = |it: &&mut Outage| {
         let is_long = it.ended_ms.is_none_or(|end| end.saturating_sub(step.time_ms) > STAYS_DOWN);
-        it.obstacle.is_none() && is_long && it.last_seen_ms <= Some(step.time_ms) && !is_recovered(&it.service)
+        it.obstacle.is_none()
+            && is_long
+            && it.last_seen_ms <= Some(step.time_ms)
+            && !is_recovered(&it.service)
     };
-    let obstacles = std::cell::LazyCell::new(|| cluster_types::contain_panic(|| decisions::obstacles(cib, now)).unwrap_or_default());
+    let obstacles = std::cell::LazyCell::new(|| {
+        cluster_types::contain_panic(|| decisions::obstacles(cib, now)).unwrap_or_default()
+    });
     for outage in outages.iter_mut().filter(stays_down) {
         outage.obstacle = obstacles.get(&outage.service).map(|it| context.mask.text(it));
     }
@@ -71,6 +91,7 @@ fn add_obstacles(outages: &mut [Outage], step: &Step, cib: &Cib, now: Clock, con
 /// Asks `why` about the services that are down in the latest CIB.
 pub fn explain_down(context: &mut Context, cib: &Cib, now: Clock) {
     if context.services.values().any(|it| !it.is_up) {
-        context.obstacles = cluster_types::contain_panic(|| decisions::obstacles(cib, now)).unwrap_or_default();
+        context.obstacles =
+            cluster_types::contain_panic(|| decisions::obstacles(cib, now)).unwrap_or_default();
     }
 }

@@ -24,14 +24,12 @@ pub use self::explain::{explain, explain_down};
 use self::report::{Input, Report};
 use crate::clock;
 
-
-
 #[derive(Default)]
 pub struct Past {
     /// Oldest first.
     pub events: Arc<Vec<Arc<Event>>>,
     pub record: Record,
-pub context: Context,
+    pub context: Context,
     /// What the source does not show.
     pub unknown: Vec<String>,
     inputs: Vec<Input>,
@@ -43,20 +41,20 @@ impl Past {
     /// Systole's events, and its newest CIB.
     pub fn of_events(events: Vec<Event>, cib: Option<&Document>, end_ms: u64) -> Past {
         Past::of_events_in(Context { end_ms, ..Context::default() }, &events, cib)
-}
+    }
 
-/// The same, with what else is known. The events may be those of several nodes.
-pub fn of_events_in(mut context: Context, events: &[Event], cib: Option<&Document>) -> Past {
-cib.into_iter().for_each(|it| learn(&mut context, it));
-let distinct = own::distinct(events).into_iter().cloned().map(Arc::new).collect();
-Past { events: Arc::new(distinct), record: own::record(events, &context), context, ..Past::default() }
-}
+    /// The same, with what else is known. The events may be those of several nodes.
+    pub fn of_events_in(mut context: Context, events: &[Event], cib: Option<&Document>) -> Past {
+        cib.into_iter().for_each(|it| learn(&mut context, it));
+        let distinct = own::distinct(events).into_iter().cloned().map(Arc::new).collect();
+        Past { events: Arc::new(distinct), record: own::record(events, &context), context, ..Past::default() }
+    }
 
-/// What was reconstructed from Pacemaker's files.
-fn of_record(record: Record, context: Context) -> Past {
-let events = Arc::new(incidents::journal(&record).into_iter().map(Arc::new).collect());
-Past { events, record, context, ..Past::default() }
-}
+    /// What was reconstructed from Pacemaker's files.
+    fn of_record(record: Record, context: Context) -> Past {
+        let events = Arc::new(incidents::journal(&record).into_iter().map(Arc::new).collect());
+        Past { events, record, context, ..Past::default() }
+    }
 
     /// `live`: the CIB of a Pacemaker that runs now.
     pub fn of_report(report: Report, live: Option<&Document>) -> Past {
@@ -108,7 +106,7 @@ pub fn learn(context: &mut Context, document: &Document) {
     let (cib, _) = cib::Cib::from_document(document);
     context.mask.learn(document);
     context.learn(document, &scheduler::state::build(&cib, clock::now().into(), PlanOptions::default()));
-explain_down(context, &cib, clock::now().into());
+    explain_down(context, &cib, clock::now().into());
 }
 
 /// The events in a daemon's state directory, oldest first. Damaged lines are skipped.
@@ -124,16 +122,16 @@ pub fn stored_events(state: &std::path::Path) -> Vec<Event> {
 /// The events of all nodes, oldest first. Most occur once for each node.
 pub fn own_events(report: &Report) -> Vec<Event> {
     let states = report.files(|name| name == "events.jsonl").filter_map(|it| it.parent());
-let mut events = Vec::from_iter(states.flat_map(stored_events));
-let changes = report
+    let mut events = Vec::from_iter(states.flat_map(stored_events));
+    let changes = report
         .files(|name| name == "changes.json")
         .filter_map(|it| serde_json::from_str(&crate::text_file::read(it).ok()?).ok());
     let changes: BTreeMap<String, Vec<String>> = changes.flat_map(|it: BTreeMap<_, _>| it).collect();
     for event in &mut events {
-let Data::Configured(change) = Data::of(event) else { continue };
-let differences = changes.get(change.version).map(|it| ("differences".to_owned(), it.join("\n")));
-event.fields.extend(differences);
-}
-events.sort_by_key(|it| it.time_ms);
+        let Data::Configured(change) = Data::of(event) else { continue };
+        let differences = changes.get(change.version).map(|it| ("differences".to_owned(), it.join("\n")));
+        event.fields.extend(differences);
+    }
+    events.sort_by_key(|it| it.time_ms);
     events
 }

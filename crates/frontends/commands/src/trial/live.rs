@@ -21,9 +21,9 @@ pub fn inform(trial: &mut Trial, status: &Status) {
 /// Gives a trial the durations in these events, the newest last. Only they have those of notifications.
 pub fn measure<'e>(trial: &mut Trial, events: impl DoubleEndedIterator<Item = &'e api::Event>) {
     for event in events.rev() {
-let Data::Operation(it) = Data::of(event) else { continue };
-if let Some(time) = it.executed_ms.filter(|_| !it.has_failed && it.action != "monitor") {
-trial.add_measured(it.instance, it.action, time);
+        let Data::Operation(it) = Data::of(event) else { continue };
+        if let Some(time) = it.executed_ms.filter(|_| !it.has_failed && it.action != "monitor") {
+            trial.add_measured(it.instance, it.action, time);
         }
     }
 }

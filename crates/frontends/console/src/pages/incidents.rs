@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use serde::Serialize;
+use view::events::Data;
 use view::incidents::{Context, Incident, Outage, own};
 
 use crate::cluster::Cluster;
@@ -10,6 +11,9 @@ use crate::picture::Scene;
 
 const MAX_INCIDENTS: usize = 100;
 const MAX_OUTAGES: usize = 200;
+
+/// Members record a plan within this time of each other.
+const SAME_PLAN_MS: u64 = 3000;
 
 /// So many of the newest decisions get full reasons: pages are made again at each change.
 const EXPLAINED: usize = 4;
@@ -51,21 +55,36 @@ pub fn all(scene: &Scene) -> Vec<Incident> {
 
 /// `others`: events of other nodes.
 fn read(scene: &Scene, others: &[api::Event], context: &Context) -> Vec<Incident> {
-let events = scene.events.iter().map(|it| &**it).chain(others);
-match &scene.past {
-Some(past) => view::incidents::incidents(&past.record, context),
-None => view::incidents::incidents(&own::record(events, context), context),
-}
+    let events = scene.events.iter().map(|it| &**it).chain(others);
+    match &scene.past {
+        Some(past) => view::incidents::incidents(&past.record, context),
+        None => view::incidents::incidents(&own::record(events, context), context),
+    }
 }
 
 /// Newest first.
 pub fn incidents(scene: &Scene, cluster: &Cluster, period: &RangeInclusive<u64>) -> Vec<Incident> {
-    let mut all = all(scene);
+    let mut context = context(scene);
+    commands::past::explain_down(&mut context, &scene.cib, scene.now);
+    let mut all = read(scene, &cluster.records(scene), &context);
     all.retain(|it| it.overlaps(period));
     all.drain(..all.len().saturating_sub(MAX_INCIDENTS));
-    commands::past::explain(&mut all, &context(scene), EXPLAINED, &|_| {}, |name, time| {
+    commands::past::explain(&mut all, &context, EXPLAINED, &|_| {}, |name, time| {
         cluster.plan_input(name, time).ok()
     });
+    // pages address a plan by the time at which this node recorded it
+    let plans = Vec::from_iter(
+        scene.events.iter().filter(|it| matches!(Data::of(it), Data::Planned(_))).map(|it| it.time_ms),
+    );
+    for it in &mut all {
+        it.plan = it.plan.and_then(|time| {
+            plans
+                .iter()
+                .copied()
+                .min_by_key(|it| it.abs_diff(time))
+                .filter(|it| it.abs_diff(time) <= SAME_PLAN_MS)
+        });
+    }
     all.reverse();
     all
 }

@@ -132,12 +132,14 @@ pub fn proof(scene: &Scene, node: &str) -> Option<record::Proof> {
 /// How long the fencing took that ended at this second.
 fn fence_time(scene: &Scene, node: &str, at: i64) -> Option<u64> {
     let mut events = scene.events.iter().rev().filter(|it| it.kind == "fence");
-let (id, done_ms) = events.find_map(|event| match Data::of(event) {
-Data::FenceDone(it) if it.target == node && it.at_ms / 1000 == at.cast_unsigned() => Some((it.id, event.time_ms)),
-_ => None,
-})?;
-let begun = events.find(|it| matches!(Data::of(it), Data::FenceStarted(it) if it.id == id))?;
-done_ms.checked_sub(begun.time_ms)
+    let (id, done_ms) = events.find_map(|event| match Data::of(event) {
+        Data::FenceDone(it) if it.target == node && it.at_ms / 1000 == at.cast_unsigned() => {
+            Some((it.id, event.time_ms))
+        }
+        _ => None,
+    })?;
+    let begun = events.find(|it| matches!(Data::of(it), Data::FenceStarted(it) if it.id == id))?;
+    done_ms.checked_sub(begun.time_ms)
 }
 
 pub fn node(scene: &Scene, name: &str) -> Option<NodePage> {

@@ -44,22 +44,22 @@ pub fn lines(scene: &Scene, is_wanted: impl Fn(&Event) -> bool) -> impl Iterator
 
 /// The last results of a node's fencing, and of its operations that are not routine.
 pub fn timeline(scene: &Scene, node: &str) -> Vec<Line> {
-let is_wanted = |event: &Event| match Data::of(event) {
-ref data @ Data::Operation(it) => it.node == node && !data.is_routine(),
-Data::FenceDone(it) => it.target == node,
-_ => false,
-};
-lines(scene, is_wanted).take(12).collect()
+    let is_wanted = |event: &Event| match Data::of(event) {
+        ref data @ Data::Operation(it) => it.node == node && !data.is_routine(),
+        Data::FenceDone(it) => it.target == node,
+        _ => false,
+    };
+    lines(scene, is_wanted).take(12).collect()
 }
 
 /// What is on record about some resources, but for monitors that went well.
 pub fn log(scene: &Scene, is_own: impl Fn(&str) -> bool) -> Vec<Line> {
     let is_wanted = |event: &Event| match Data::of(event) {
-ref data @ Data::Operation(it) => is_own(it.resource) && !data.is_routine(),
-Data::Evidence { resource, .. } => is_own(resource),
-_ => false,
-};
-lines(scene, is_wanted).take(100).collect()
+        ref data @ Data::Operation(it) => is_own(it.resource) && !data.is_routine(),
+        Data::Evidence { resource, .. } => is_own(resource),
+        _ => false,
+    };
+    lines(scene, is_wanted).take(100).collect()
 }
 
 /// The newest lines with these words. The masked text is searched, so that a secret cannot be guessed by searching.

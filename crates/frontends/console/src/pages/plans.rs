@@ -47,19 +47,23 @@ pub struct Replay {
 /// Newest first.
 pub fn plans(scene: &Scene, period: RangeInclusive<u64>) -> Vec<Plan> {
     let (mut saved, mut planned, mut dc) = (BTreeMap::new(), Vec::new(), "");
-for (index, event) in scene.events.iter().enumerate() {
-match Data::of(event) {
-// the names of files are used again in turn
-Data::PlanInput { transition, file } => _ = saved.insert((file, &event.node), (transition, event.time_ms)),
-Data::Joined(it) => dc = it.dc,
-Data::Planned(it) if !it.transition.is_empty() && period.contains(&event.time_ms) => planned.push((index, event, it, dc)),
-_ => {}
-}
-}
-let plans = planned.into_iter().rev().take(MAX_PLANS).map(|(index, event, plan, dc)| {
-let same = saved.iter().filter(|(_, (transition, _))| *transition == plan.transition);
-let near = same.map(|((file, _), (_, time))| (time.abs_diff(event.time_ms), *file)).min();
-let is_own = dc.is_empty() || dc == event.node || scene.past.is_some();
+    for (index, event) in scene.events.iter().enumerate() {
+        match Data::of(event) {
+            // the names of files are used again in turn
+            Data::PlanInput { transition, file } => {
+                _ = saved.insert((file, &event.node), (transition, event.time_ms))
+            }
+            Data::Joined(it) => dc = it.dc,
+            Data::Planned(it) if !it.transition.is_empty() && period.contains(&event.time_ms) => {
+                planned.push((index, event, it, dc))
+            }
+            _ => {}
+        }
+    }
+    let plans = planned.into_iter().rev().take(MAX_PLANS).map(|(index, event, plan, dc)| {
+        let same = saved.iter().filter(|(_, (transition, _))| *transition == plan.transition);
+        let near = same.map(|((file, _), (_, time))| (time.abs_diff(event.time_ms), *file)).min();
+        let is_own = dc.is_empty() || dc == event.node || scene.past.is_some();
         // an event that was reconstructed names its input
         if let Some((_, number)) = plan.transition.rsplit_once('-') {
             let summary = plan.summary.lines().map(|it| scene.mask.text(it)).collect();
@@ -90,14 +94,19 @@ let is_own = dc.is_empty() || dc == event.node || scene.past.is_some();
 /// What was begun until the next plan, in that order and without monitors.
 fn steps(events: &[Arc<api::Event>]) -> Vec<String> {
     let step = |data: Data<'_>| match data {
-Data::FenceStarted(it) => Some(format!("fence {} ({})", it.target, it.action)),
-Data::ActionStarted(it) if it.operation != "monitor" => {
-let label = graph::label(it.operation, Some(it.resource).filter(|id| !id.is_empty()), it.node);
-Some(if it.why.is_empty() { label } else { format!("{label} ({})", it.why) })
-}
-_ => None,
-};
-events.iter().map(|it| Data::of(it)).take_while(|it| !matches!(it, Data::Planned(_) | Data::Settled)).filter_map(step).collect()
+        Data::FenceStarted(it) => Some(format!("fence {} ({})", it.target, it.action)),
+        Data::ActionStarted(it) if it.operation != "monitor" => {
+            let label = graph::label(it.operation, Some(it.resource).filter(|id| !id.is_empty()), it.node);
+            Some(if it.why.is_empty() { label } else { format!("{label} ({})", it.why) })
+        }
+        _ => None,
+    };
+    events
+        .iter()
+        .map(|it| Data::of(it))
+        .take_while(|it| !matches!(it, Data::Planned(_) | Data::Settled))
+        .filter_map(step)
+        .collect()
 }
 
 pub fn replay(then: &Scene, now: &Scene) -> Replay {

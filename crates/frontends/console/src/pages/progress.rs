@@ -33,15 +33,21 @@ pub fn progress(events: &[Arc<Event>], configuration: &Configuration) -> Option<
     let (mut plan, mut done, mut open) = (None, 0, BTreeMap::new());
     for event in recent {
         match Data::of(event) {
-Data::Planned(it) => (plan, done) = (Some(it), 0),
-// these report no result
-Data::ActionStarted(it) if it.resource.is_empty() || it.operation.starts_with("cancel") => done += 1,
-Data::ActionStarted(it) => _ = open.insert((it.operation, it.resource, it.node), event.time_ms),
-Data::FenceStarted(it) => _ = open.insert(("fencing", "", it.target), event.time_ms),
-Data::Operation(it) => done += u64::from(open.remove(&(it.action, it.resource, it.node)).is_some()),
-Data::FenceDone(it) => done += u64::from(open.remove(&("fencing", "", it.target)).is_some()),
-Data::View(view) => open.retain(|(_, resource, node), _| resource.is_empty() || !view.lost.iter().any(|it| it.node == *node)),
-_ => {}
+            Data::Planned(it) => (plan, done) = (Some(it), 0),
+            // these report no result
+            Data::ActionStarted(it) if it.resource.is_empty() || it.operation.starts_with("cancel") => {
+                done += 1
+            }
+            Data::ActionStarted(it) => _ = open.insert((it.operation, it.resource, it.node), event.time_ms),
+            Data::FenceStarted(it) => _ = open.insert(("fencing", "", it.target), event.time_ms),
+            Data::Operation(it) => {
+                done += u64::from(open.remove(&(it.action, it.resource, it.node)).is_some())
+            }
+            Data::FenceDone(it) => done += u64::from(open.remove(&("fencing", "", it.target)).is_some()),
+            Data::View(view) => open.retain(|(_, resource, node), _| {
+                resource.is_empty() || !view.lost.iter().any(|it| it.node == *node)
+            }),
+            _ => {}
         }
     }
     let mut open = Vec::from_iter(open);

@@ -13,12 +13,12 @@ const PHRASES: [&str; 5] =
 pub fn incidents(past: &Past, is_meant: impl Fn(&str) -> bool + Copy) -> Vec<(i64, String)> {
     let mut found = Vec::new();
     for event in view::incidents::own::distinct(&events(past)) {
-let is_wanted = match Data::of(event) {
-Data::View(it) => it.came.iter().copied().chain(it.lost.iter().map(|it| &*it.node)).any(is_meant),
-Data::FenceStarted(it) | Data::FenceDone(it) => is_meant(it.target),
-_ => false,
-};
-if is_wanted {
+        let is_wanted = match Data::of(event) {
+            Data::View(it) => it.came.iter().copied().chain(it.lost.iter().map(|it| &*it.node)).any(is_meant),
+            Data::FenceStarted(it) | Data::FenceDone(it) => is_meant(it.target),
+            _ => false,
+        };
+        if is_wanted {
             let time = i64::try_from(event.time_ms / 1000).unwrap_or_default();
             found.push((time, format!("{}  {}: {}", past.time(time), event.node, event.message)));
         }
@@ -35,8 +35,8 @@ if is_wanted {
 
 fn events(past: &Past) -> Vec<api::Event> {
     let Some(report) = &past.report else {
-        let stored = Client::connect(Client::default_socket()).and_then(Client::past_events);
-        return stored.map(|(events, _)| events).unwrap_or_default();
+        let stored = Client::connect(Client::default_socket()).and_then(Client::cluster_events);
+        return stored.map(|it| it.events).unwrap_or_default();
     };
     commands::past::own_events(report)
 }

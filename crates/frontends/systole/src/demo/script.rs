@@ -210,10 +210,10 @@ impl Script {
 /// probes are left out.
 fn told(event: &api::Event) -> Vec<String> {
     let is_notable = match Data::of(event) {
-data @ (Data::Operation(_) | Data::ActionStarted(_)) => !data.is_routine(),
-_ => matches!(&*event.kind, "membership" | "join" | "fence"),
-};
-Vec::from_iter(is_notable.then(|| event.message.clone()))
+        data @ (Data::Operation(_) | Data::ActionStarted(_)) => !data.is_routine(),
+        _ => matches!(&*event.kind, "membership" | "join" | "fence"),
+    };
+    Vec::from_iter(is_notable.then(|| event.message.clone()))
 }
 
 fn display_list(names: &[String]) -> String {

@@ -23,8 +23,7 @@ impl Subjects {
     /// What is to be shown for the next event.
     pub fn select(&mut self, event: Event) -> Vec<Event> {
         if self.has_node(&event) && self.has_resource(&event) {
-            let plan =
-                self.plan.take_if(|plan| Data::of(plan).transition() == Data::of(&event).transition());
+            let plan = self.plan.take_if(|plan| Data::of(plan).transition() == Data::of(&event).transition());
             return plan.into_iter().chain([event]).collect();
         }
         if matches!(Data::of(&event), Data::Planned(_)) {
@@ -36,13 +35,16 @@ impl Subjects {
     fn has_node(&self, event: &Event) -> bool {
         let recorder = (event.kind == "daemon").then_some(&*event.node);
         let Mentions { nodes, text, .. } = Mentions::of(event);
-let mut names = words(text).chain(nodes).chain(recorder);
+        let mut names = words(text).chain(nodes).chain(recorder);
         self.nodes.is_empty() || names.any(|name| self.nodes.iter().any(|it| it.eq_ignore_ascii_case(name)))
     }
 
     fn has_resource(&self, event: &Event) -> bool {
         let Mentions { resources, text, .. } = Mentions::of(event);
-let attribute = match Data::of(event) { Data::Attribute { name, .. } => name.split('#').next(), _ => None };
+        let attribute = match Data::of(event) {
+            Data::Attribute { name, .. } => name.split('#').next(),
+            _ => None,
+        };
         let owner = ATTRIBUTES.iter().find_map(|prefix| attribute?.strip_prefix(prefix));
         let is_wanted = |name: &str| self.resources.iter().any(|it| it == name || it == cib::base_name(name));
         self.resources.is_empty() || words(text).chain(resources).chain(owner).any(is_wanted)
@@ -51,7 +53,7 @@ let attribute = match Data::of(event) { Data::Attribute { name, .. } => name.spl
 
 /// A notice may have nothing but its text, so each of its words counts as a name.
 fn words(text: &str) -> impl Iterator<Item = &str> {
-text.split(|it: char| !it.is_alphanumeric() && !"-_.".contains(it)).map(|word| word.trim_end_matches('.'))
+    text.split(|it: char| !it.is_alphanumeric() && !"-_.".contains(it)).map(|word| word.trim_end_matches('.'))
 }
 
 /// Events name the primitives of a group or clone. A resource that has been deleted stands for itself.

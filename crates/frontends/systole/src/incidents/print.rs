@@ -54,13 +54,18 @@ fn of_step(step: &Step) -> String {
     match &step.changes[..] {
         [] if step.failure => paint(Colour::Yellow, &plain(&step.text)),
         [] => plain(&step.text).into_owned(),
-        changes => format!("decided: {}", Vec::from_iter(changes.iter().map(|it| plain(it))).join("\n                     ")),
+        changes => format!(
+            "decided: {}",
+            Vec::from_iter(changes.iter().map(|it| plain(it))).join("\n                     ")
+        ),
     }
 }
 
 fn of_outage(Outage { service, length, from, to, in_gap, .. }: &Outage) -> String {
     match to {
-        Some(to) if *in_gap => format!("{service} was {length}; it was last seen on {from}, and next on {to}"),
+        Some(to) if *in_gap => {
+            format!("{service} was {length}; it was last seen on {from}, and next on {to}")
+        }
         Some(to) if to == from => format!("{service} was {length}, on {to}"),
         Some(to) => format!("{service} was {length}, and went from {from} to {to}"),
         None => format!("{service} is {length}; it was last seen on {from}"),
@@ -75,9 +80,13 @@ pub(super) fn gaps(gaps: &[&Gap]) -> Vec<String> {
     let more = gaps.split_off(gaps.len().min(MAX_GAPS)).len();
     gaps.sort_by_key(|it| it.from_ms);
     let line = |it: &Gap| {
-        let place = if it.covered.is_empty() { String::new() } else { format!(" outside {}", it.covered.join(", ")) };
+        let place =
+            if it.covered.is_empty() { String::new() } else { format!(" outside {}", it.covered.join(", ")) };
         let (from, to) = (moment(it.from_ms), moment_after(it.from_ms, it.to_ms));
         format!("what happened{place} from {from} to {to}: {}", where_to_ask(it))
     };
-    gaps.into_iter().map(line).chain((more > 0).then(|| format!("shorter gaps ({more}); --json lists all"))).collect()
+    gaps.into_iter()
+        .map(line)
+        .chain((more > 0).then(|| format!("shorter gaps ({more}); --json lists all")))
+        .collect()
 }

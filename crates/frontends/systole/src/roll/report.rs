@@ -46,8 +46,8 @@ struct Edge {
 
 impl Edge {
     fn of(time_ms: u64, it: &Operation<'_>, is_promotable: bool) -> Option<Edge> {
-let (began, failed) = (time_ms.saturating_sub(it.executed_ms.unwrap_or(0)), it.has_failed);
-let (at, was_up, is_up) = match (it.action, is_promotable) {
+        let (began, failed) = (time_ms.saturating_sub(it.executed_ms.unwrap_or(0)), it.has_failed);
+        let (at, was_up, is_up) = match (it.action, is_promotable) {
             ("start" | "migrate_from", false) | ("promote", true) => (time_ms, false, !failed),
             ("stop", false) | ("demote", true) => (began, true, false),
             ("monitor", false) if failed => (time_ms, true, false),
@@ -106,22 +106,23 @@ pub fn measure(visit: &mut Visit, now: &Snapshot) {
     let events = Client::connect(Client::default_socket()).and_then(Client::past_events);
     let (Some(began), Ok((events, _))) = (visit.began_ms, events) else { return };
     let mut by_service: BTreeMap<&str, Vec<(u64, Operation<'_>)>> = BTreeMap::new();
-let mut lost = Vec::new();
-for event in events.iter().filter(|it| it.time_ms >= began) {
-match Data::of(event) {
-Data::Operation(it) => by_service.entry(it.resource).or_default().push((event.time_ms, it)),
-Data::View(it) => lost.extend(it.lost.into_iter().map(|it| (event.time_ms, it.node))),
-_ => {}
-}
-}
-let losses = lost.iter().map(|(time, node)| (*time, &**node));
-let is_fenced = |&(_, node): &(u64, &str)| {
+    let mut lost = Vec::new();
+    for event in events.iter().filter(|it| it.time_ms >= began) {
+        match Data::of(event) {
+            Data::Operation(it) => by_service.entry(it.resource).or_default().push((event.time_ms, it)),
+            Data::View(it) => lost.extend(it.lost.into_iter().map(|it| (event.time_ms, it.node))),
+            _ => {}
+        }
+    }
+    let losses = lost.iter().map(|(time, node)| (*time, &**node));
+    let is_fenced = |&(_, node): &(u64, &str)| {
         now.live.fencing.iter().any(|it| it.target == node && it.at_ms.unsigned_abs() >= began)
     };
     let losses = Vec::from_iter(losses.filter(is_fenced));
     let of_service = |it: &view::health::copies::Copies| {
         let events = by_service.get(&*it.service.id).into_iter().flatten();
-        let mut edges = events.filter_map(|(time, result)| Edge::of(*time, result, it.service.promotable)).collect();
+        let mut edges =
+            events.filter_map(|(time, result)| Edge::of(*time, result, it.service.promotable)).collect();
         add_losses(&mut edges, &losses);
         gaps(&it.service.id, edges, it.serving().map(|it| it.node.clone()).collect())
     };

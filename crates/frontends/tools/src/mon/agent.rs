@@ -85,9 +85,9 @@ struct Told {
 
 fn told(event: &Event, fencing: bool) -> Option<Told> {
     match Data::of(event) {
-Data::Operation(it) => operation(&it),
-Data::FenceDone(it) if fencing => {
-let failed = it.has_failed;
+        Data::Operation(it) => operation(&it),
+        Data::FenceDone(it) if fencing => {
+            let failed = it.has_failed;
             Some(Told {
                 node: it.target.to_owned(),
                 resource: String::new(),
@@ -104,10 +104,10 @@ let failed = it.has_failed;
 
 /// A result in the form in which Pacemaker reads it from the CIB. That has no notifications, and calls a reload a start.
 fn operation(it: &Operation<'_>) -> Option<Told> {
-let rc = i64::from(it.exit_code?);
-let target_rc = it.expected.map_or(rc, i64::from);
-let status = (0..=LAST_STATUS).find(|number| it.status == words::execution(*number))?;
-let task = match it.action {
+    let rc = i64::from(it.exit_code?);
+    let target_rc = it.expected.map_or(rc, i64::from);
+    let status = (0..=LAST_STATUS).find(|number| it.status == words::execution(*number))?;
+    let task = match it.action {
         "reload" | "reload-agent" => "start",
         "notify" => return None,
         action => action,

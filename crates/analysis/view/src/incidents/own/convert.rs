@@ -21,7 +21,10 @@ pub(super) fn owned(texts: &[&str]) -> Vec<String> {
 }
 
 pub(super) fn by(asker: &Asker<'_>) -> String {
-    [part(" by ", asker.user), part(" with ", asker.program), part(" on ", asker.origin)].concat().trim_start().to_owned()
+    [part(" by ", asker.user), part(" with ", asker.program), part(" on ", asker.origin)]
+        .concat()
+        .trim_start()
+        .to_owned()
 }
 
 pub(super) fn start(it: &events::Start) -> Fact {
@@ -111,7 +114,11 @@ fn blame(Cause { kind, resource, node, name }: Cause, changed: &str) -> Option<(
 
 pub(super) fn difference(it: &api::Difference) -> Difference {
     let what = match (&it.setting, it.what) {
-        (Some(name), _) => difference::What::Setting { name: name.clone(), before: it.before.clone(), after: it.after.clone() },
+        (Some(name), _) => difference::What::Setting {
+            name: name.clone(),
+            before: it.before.clone(),
+            after: it.after.clone(),
+        },
         (None, api::DifferenceKind::Removed) => difference::What::Removed,
         (None, _) => difference::What::Added,
     };

@@ -80,11 +80,22 @@ impl<'e> Translator<'_, 'e> {
                 ..Quote::default()
             }),
             Data::Exiting { end: End::Left, .. } => self.add(What::Left { node: writer.to_owned() }),
-            Data::Exiting { end: End::Replaced, .. } => self.lose(writer, Some(self.now), Loss::DaemonReplaced),
-            Data::Exiting { has_lost_corosync: true, .. } => self.lose(writer, Some(self.now), Loss::CorosyncEnded),
-            Data::Exiting { end: End::Failed, reason, .. } => self.note(writer, &format!("the daemon of {writer} exited: {reason}"), true),
+            Data::Exiting { end: End::Replaced, .. } => {
+                self.lose(writer, Some(self.now), Loss::DaemonReplaced)
+            }
+            Data::Exiting { has_lost_corosync: true, .. } => {
+                self.lose(writer, Some(self.now), Loss::CorosyncEnded)
+            }
+            Data::Exiting { end: End::Failed, reason, .. } => {
+                self.note(writer, &format!("the daemon of {writer} exited: {reason}"), true)
+            }
             Data::View(view) if it.is_outside && !it.was_outside && !view.lost.is_empty() => {
-                let heard = view.lost.iter().filter_map(|it| it.last_heard_ms).min().map(|it| self.runs.corrected(writer, it));
+                let heard = view
+                    .lost
+                    .iter()
+                    .filter_map(|it| it.last_heard_ms)
+                    .min()
+                    .map(|it| self.runs.corrected(writer, it));
                 let last_seen = heard.max(sides::silent_since(it.run, self.now, None));
                 view.members.iter().for_each(|node| self.lose(node, last_seen, Loss::CutOff));
             }
@@ -102,7 +113,9 @@ impl<'e> Translator<'_, 'e> {
                 self.leaving.insert(node);
                 self.add(What::ShutdownRequested { node: (*node).to_owned(), by: by(asker) });
             }
-            Data::Requested { .. } => self.add(What::Requested { text: event.message.clone(), resource: None }),
+            Data::Requested { .. } => {
+                self.add(What::Requested { text: event.message.clone(), resource: None })
+            }
             Data::Attribute { node, name, value } => {
                 let before = self.attributes.insert((node, name), (value, self.now)).map_or("", |it| it.0);
                 self.attribute([node, name, before, value]);
@@ -112,15 +125,26 @@ impl<'e> Translator<'_, 'e> {
             Data::FenceStarted(fence) if fence.action != "on" && fence.client != EARLY_FENCING => {
                 let is_planned = fence.client == cluster_types::fencing::DC_CLIENT && fence.user.is_empty();
                 let by = (!is_planned).then(|| known(fence.user).unwrap_or_else(|| fence.client.to_owned()));
-                self.add(What::FenceRequested { target: fence.target.to_owned(), by, reason: fence.reason.to_owned() });
+                self.add(What::FenceRequested {
+                    target: fence.target.to_owned(),
+                    by,
+                    reason: fence.reason.to_owned(),
+                });
             }
             Data::FenceDone(fence) if fence.action != "on" && fence.has_failed => {
-                self.add(What::FenceFailed { target: fence.target.to_owned(), reason: fence.reason.to_owned() });
+                self.add(What::FenceFailed {
+                    target: fence.target.to_owned(),
+                    reason: fence.reason.to_owned(),
+                });
             }
-            Data::SecondCopy { resource, nodes } => self.add(What::SecondCopy { resource: (*resource).to_owned(), nodes: owned(nodes) }),
+            Data::SecondCopy { resource, nodes } => {
+                self.add(What::SecondCopy { resource: (*resource).to_owned(), nodes: owned(nodes) })
+            }
             Data::Interlock { resource, is_refused: true, .. } => self.note(resource, &event.message, true),
             Data::FailoverSummary { node } => self.note(node, &event.message, false),
-            Data::Other | Data::FenceDone(_) if event.severity == Severity::Error => self.note("", &event.message, true),
+            Data::Other | Data::FenceDone(_) if event.severity == Severity::Error => {
+                self.note("", &event.message, true)
+            }
             _ => {}
         }
     }
@@ -170,9 +194,22 @@ impl<'e> Translator<'_, 'e> {
     fn configured(&mut self, change: &Configured<'_>) {
         let is_general = change.touched.iter().any(|it| SECTIONS.contains(it));
         let subjects = if is_general { Vec::new() } else { owned(&change.touched) };
-        let mut facts = match self.context.changes.iter().rfind(|it| it.version == change.version && !it.differences.is_empty()) {
-            Some(known) => configured(&Vec::from_iter(known.differences.iter().map(difference)), by(&change.asker), self.context),
-            None => vec![What::Configured { differences: owned(&change.differences), subjects: Vec::new(), by: by(&change.asker) }],
+        let mut facts = match self
+            .context
+            .changes
+            .iter()
+            .rfind(|it| it.version == change.version && !it.differences.is_empty())
+        {
+            Some(known) => configured(
+                &Vec::from_iter(known.differences.iter().map(difference)),
+                by(&change.asker),
+                self.context,
+            ),
+            None => vec![What::Configured {
+                differences: owned(&change.differences),
+                subjects: Vec::new(),
+                by: by(&change.asker),
+            }],
         };
         if let Some(What::Configured { subjects: known, .. }) = facts.first_mut() {
             known.extend(subjects);
@@ -189,7 +226,8 @@ impl<'e> Translator<'_, 'e> {
             }
         }
         // the numbers begin again with each DC
-        let near = (plan.transition, self.now.saturating_sub(SAME_TIME))..=(plan.transition, self.now.saturating_add(MAX_DELAY));
+        let near = (plan.transition, self.now.saturating_sub(SAME_TIME))
+            ..=(plan.transition, self.now.saturating_add(MAX_DELAY));
         let input = self.inputs.range(near).next().map(|it| (*it.1).to_owned());
         self.add(What::Decision { input, changes: plan.changes().into_iter().filter_map(change).collect() });
     }

@@ -81,7 +81,8 @@ fn merge<'a, 'e>(runs: &'a Runs<'e>) -> Vec<Witnessed<'a, 'e>> {
         let same = recent.entry(&it.entry.event.message).or_default();
         same.retain(|(first, _)| it.entry.time - first.entry.time <= MAX_DELAY);
         same.drain(..same.len().saturating_sub(MAX_REPEATS));
-        let is_echo = same.iter_mut().rev().any(|(first, nodes)| first.is_echoed_by(it) && nodes.insert(it.run.node));
+        let is_echo =
+            same.iter_mut().rev().any(|(first, nodes)| first.is_echoed_by(it) && nodes.insert(it.run.node));
         same.extend((!is_echo).then(|| (*it, [it.run.node].into())));
         !is_echo
     });

@@ -48,7 +48,9 @@ impl<'e> Run<'e> {
             run.has_start |= it.is_start();
             match &it.data {
                 Data::View(view) => run.views.push((it.time, view.clone())),
-                Data::Exiting { end, has_lost_corosync, .. } => (run.exit, run.has_lost_corosync) = (Some(*end), *has_lost_corosync),
+                Data::Exiting { end, has_lost_corosync, .. } => {
+                    (run.exit, run.has_lost_corosync) = (Some(*end), *has_lost_corosync)
+                }
                 _ => {}
             }
         }
@@ -90,7 +92,11 @@ impl<'e> Runs<'e> {
     pub fn new(events: impl IntoIterator<Item = &'e Event>, context: &Context) -> Runs<'e> {
         let mut records: BTreeMap<&str, Vec<Entry<'_>>> = BTreeMap::new();
         for event in events {
-            records.entry(&event.node).or_default().push(Entry { time: event.time_ms, event, data: Data::of(event) });
+            records.entry(&event.node).or_default().push(Entry {
+                time: event.time_ms,
+                event,
+                data: Data::of(event),
+            });
         }
         for entries in records.values_mut() {
             entries.sort_by_key(|it| (it.time, it.event.sequence));
@@ -110,8 +116,11 @@ impl<'e> Runs<'e> {
         }
         for (node, own) in &mut runs.of_node {
             complete(own, runs.starts.entry((*node).to_owned()).or_default());
-            let last = own.last_mut().filter(|it| it.exit.is_none() && context.nodes.get(*node) == Some(&true));
-            if let Some(last) = last.filter(|it| runs.starts[*node].range(it.until.saturating_add(1)..).next().is_none()) {
+            let last =
+                own.last_mut().filter(|it| it.exit.is_none() && context.nodes.get(*node) == Some(&true));
+            if let Some(last) =
+                last.filter(|it| runs.starts[*node].range(it.until.saturating_add(1)..).next().is_none())
+            {
                 last.is_running = true;
             }
         }
@@ -145,7 +154,9 @@ impl<'e> Runs<'e> {
     }
 
     pub fn alive_at(&self, time: u64) -> impl Iterator<Item = &Run<'e>> {
-        self.of_node.keys().filter_map(move |node| self.around(node, time).0.filter(|it| it.until >= time || it.is_running))
+        self.of_node
+            .keys()
+            .filter_map(move |node| self.around(node, time).0.filter(|it| it.until >= time || it.is_running))
     }
 }
 
@@ -158,7 +169,9 @@ fn divide(entries: Vec<Entry<'_>>) -> Vec<Vec<Entry<'_>>> {
             Data::Started(_) => matches!(entry.data, Data::Started(_)),
             _ => true,
         };
-        let counts_anew = current.last().is_some_and(|it| entry.event.sequence < it.event.sequence / 2 && entry.time - it.time > SAME_TIME);
+        let counts_anew = current.last().is_some_and(|it| {
+            entry.event.sequence < it.event.sequence / 2 && entry.time - it.time > SAME_TIME
+        });
         if counts_anew || entry.is_start() && current.iter().any(has_begun) {
             runs.push(std::mem::take(&mut current));
         }
@@ -173,7 +186,9 @@ fn complete(runs: &mut [Run<'_>], starts: &mut BTreeMap<u64, Start>) {
     for index in 1..runs.len() {
         let [before, run] = &mut runs[index - 1..=index] else { continue };
         let recorded = run.entries.iter().find_map(|it| match &it.data {
-            Data::Started(start) => Some(start.started_ms.saturating_add(it.time).saturating_sub(it.event.time_ms)),
+            Data::Started(start) => {
+                Some(start.started_ms.saturating_add(it.time).saturating_sub(it.event.time_ms))
+            }
             _ => None,
         });
         let is_known = recorded.is_none() && starts.range(before.until..=run.from).next().is_some();
@@ -181,12 +196,22 @@ fn complete(runs: &mut [Run<'_>], starts: &mut BTreeMap<u64, Start>) {
             continue;
         }
         let started_ms = recorded.unwrap_or(run.from);
-        let start = starts.entry(started_ms).or_insert_with(|| Start { node: run.node.to_owned(), started_ms, ..Start::default() });
+        let start = starts.entry(started_ms).or_insert_with(|| Start {
+            node: run.node.to_owned(),
+            started_ms,
+            ..Start::default()
+        });
         before.until = before.until.max(start.last_alive_ms.unwrap_or(0).min(run.from));
         start.last_alive_ms = Some(before.until);
-        let was_leaving = || before.entries.iter().any(|it| matches!(it.data, Data::ShutdownRequested { node, .. } if node == run.node));
+        let was_leaving = || {
+            before
+                .entries
+                .iter()
+                .any(|it| matches!(it.data, Data::ShutdownRequested { node, .. } if node == run.node))
+        };
         if start.previous == End::Unknown {
-            start.previous = before.exit.unwrap_or_else(|| if was_leaving() { End::Unknown } else { End::Abrupt });
+            start.previous =
+                before.exit.unwrap_or_else(|| if was_leaving() { End::Unknown } else { End::Abrupt });
         }
     }
 }
@@ -195,14 +220,19 @@ fn complete(runs: &mut [Run<'_>], starts: &mut BTreeMap<u64, Start>) {
 fn offsets<'e>(records: &BTreeMap<&'e str, Vec<Entry<'e>>>) -> BTreeMap<&'e str, i64> {
     let marks = |entries: &[Entry<'e>]| {
         let mut times: BTreeMap<&'e str, Option<u64>> = BTreeMap::new();
-        for it in entries.iter().filter(|it| matches!(it.data, Data::Joined(_) | Data::Planned(_) | Data::Configured(_))) {
+        for it in entries
+            .iter()
+            .filter(|it| matches!(it.data, Data::Joined(_) | Data::Planned(_) | Data::Configured(_)))
+        {
             times.entry(&it.event.message).and_modify(|it| *it = None).or_insert(Some(it.time));
         }
         times
     };
     let reference = records.values().map(|it| marks(it)).max_by_key(BTreeMap::len).unwrap_or_default();
     let offset = |entries| {
-        let difference = |(text, time): (&str, Option<u64>)| Some((*reference.get(text)?)?.wrapping_sub(time?).cast_signed());
+        let difference = |(text, time): (&str, Option<u64>)| {
+            Some((*reference.get(text)?)?.wrapping_sub(time?).cast_signed())
+        };
         let mut all = Vec::from_iter(marks(entries).into_iter().filter_map(difference));
         all.sort_unstable();
         all.get(all.len() / 2).copied().filter(|it| all.len() >= MIN_SAMPLES && it.unsigned_abs() >= MIN_SKEW)

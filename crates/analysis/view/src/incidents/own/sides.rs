@@ -16,17 +16,31 @@ impl Runs<'_> {
     /// Whether the cluster went on among other nodes than those of this view.
     pub fn is_outside(&self, run: &Run<'_>, time: u64, view: &View<'_>) -> bool {
         let rank = |run: &Run<'_>, time: u64, view: &View<'_>| {
-            (view.is_quorate, !self.is_fenced_in(run, time, view), view.members.len(), Reverse((time, run.node.to_owned())))
+            (
+                view.is_quorate,
+                !self.is_fenced_in(run, time, view),
+                view.members.len(),
+                Reverse((time, run.node.to_owned())),
+            )
         };
         let is_better = |other: &Run<'_>| {
             let views = other.views_in(time, time.saturating_add(MUTUAL));
             // a view that has this node is outdated, unless it means an earlier run
-            let is_apart = |(at, it): &&(u64, View<'_>)| !it.members.contains(&run.node) || *at < run.from && !view.is_quorate;
-            let is_disjoint = |it: &&(u64, View<'_>)| it.1.members.iter().all(|it| *it == run.node || !view.members.contains(it));
+            let is_apart = |(at, it): &&(u64, View<'_>)| {
+                !it.members.contains(&run.node) || *at < run.from && !view.is_quorate
+            };
+            let is_disjoint = |it: &&(u64, View<'_>)| {
+                it.1.members.iter().all(|it| *it == run.node || !view.members.contains(it))
+            };
             views.is_empty() && !other.has_start && !view.is_quorate && view.lost.is_empty()
-                || views.iter().filter(is_apart).filter(is_disjoint).any(|(at, it)| rank(other, *at, it) > rank(run, time, view))
+                || views
+                    .iter()
+                    .filter(is_apart)
+                    .filter(is_disjoint)
+                    .any(|(at, it)| rank(other, *at, it) > rank(run, time, view))
         };
-        let mut others = self.alive_at(time).filter(|it| it.node != run.node && !view.members.contains(&it.node));
+        let mut others =
+            self.alive_at(time).filter(|it| it.node != run.node && !view.members.contains(&it.node));
         self.is_fenced_in(run, time, view) || others.any(is_better)
     }
 
@@ -66,30 +80,41 @@ impl Runs<'_> {
         // its next run may have begun before the others noticed
         let mut views = witness.views_in(0, time).iter().rev();
         let came = views.find(|it| it.0 < time && it.1.came.contains(&&*end.node)).map(|it| it.0);
-        let member_at = came.unwrap_or(time.saturating_sub(SAME_TIME)).saturating_add(SAME_TIME).min(time.saturating_sub(1));
+        let member_at = came
+            .unwrap_or(time.saturating_sub(SAME_TIME))
+            .saturating_add(SAME_TIME)
+            .min(time.saturating_sub(1));
         let (run, next) = self.around(&end.node, member_at);
         let later = &witness.views[witness.views.partition_point(|it| it.0 < time)..];
         let back = later.iter().find(|it| it.1.came.contains(&&*end.node)).map_or(u64::MAX, |it| it.0);
         let start = self.starts.get(&end.node).and_then(|it| it.range(member_at + 1..).next()).map(|it| it.1);
         let start = start.filter(|it| it.started_ms <= back.saturating_add(SAME_TIME));
-        let has_lost_witness = |(at, view): &(u64, View<'_>)| at.abs_diff(time) <= MUTUAL && view.lost.iter().any(|it| it.node == witness.node);
-        if run.is_some_and(|it| it.views_in(time.saturating_sub(MUTUAL), time.saturating_add(MUTUAL)).iter().any(has_lost_witness)) {
+        let has_lost_witness = |(at, view): &(u64, View<'_>)| {
+            at.abs_diff(time) <= MUTUAL && view.lost.iter().any(|it| it.node == witness.node)
+        };
+        if run.is_some_and(|it| {
+            it.views_in(time.saturating_sub(MUTUAL), time.saturating_add(MUTUAL)).iter().any(has_lost_witness)
+        }) {
             return Some(Loss::CutOff);
         }
         let last_sign = run.map(|it| it.until).max(start.and_then(|it| it.last_alive_ms));
         if last_sign > Some(time.saturating_add(SAME_TIME)) {
             return Some(Loss::Unknown);
         }
-        let has_own_record = next.is_some_and(|it| it.entries.iter().any(|it| matches!(it.data, Data::Started(_))));
+        let has_own_record =
+            next.is_some_and(|it| it.entries.iter().any(|it| matches!(it.data, Data::Started(_))));
         // a node that notices the others' silence is running
-        let was_silent = run.is_some_and(|it| it.until <= time && silent_since(it, time, Some(witness.node)).is_none());
+        let was_silent =
+            run.is_some_and(|it| it.until <= time && silent_since(it, time, Some(witness.node)).is_none());
         let exit = start.map(|it| it.previous).or(run.and_then(|it| it.exit));
         Some(match (exit, start.and_then(|it| it.rebooted)) {
             _ if run.is_some_and(|it| it.has_lost_corosync) => Loss::CorosyncEnded,
             (Some(End::Left), _) => return None,
             (Some(End::Replaced), _) => Loss::DaemonReplaced,
             (Some(End::Abrupt | End::Failed), Some(false)) if end.how != Departure::Host => Loss::DaemonEnded,
-            (Some(End::Abrupt), Some(true)) if end.how == Departure::Host && has_own_record && was_silent => Loss::Down,
+            (Some(End::Abrupt), Some(true)) if end.how == Departure::Host && has_own_record && was_silent => {
+                Loss::Down
+            }
             _ => Loss::Unknown,
         })
     }
@@ -98,8 +123,12 @@ impl Runs<'_> {
 /// Since when a run had not heard a node, or any node, before its view of this time.
 pub(super) fn silent_since(run: &Run<'_>, time: u64, node: Option<&str>) -> Option<u64> {
     let entries = run.entries_in(time.saturating_sub(MAX_SILENCE), time).iter().rev();
-    entries.take_while(|it| it.time == time || !matches!(it.data, Data::Joined(_))).find_map(|it| match &it.data {
-        Data::Silence { nodes, silent_ms } if node.is_none_or(|it| nodes.contains(&it)) => Some(it.time.saturating_sub(*silent_ms)),
-        _ => None,
+    entries.take_while(|it| it.time == time || !matches!(it.data, Data::Joined(_))).find_map(|it| {
+        match &it.data {
+            Data::Silence { nodes, silent_ms } if node.is_none_or(|it| nodes.contains(&it)) => {
+                Some(it.time.saturating_sub(*silent_ms))
+            }
+            _ => None,
+        }
     })
 }

@@ -11,10 +11,13 @@ use crate::incidents::{Kind, Step, advice, words};
 
 impl<'r> Reader<'r> {
     pub(super) fn decision(&mut self, input: Option<&str>, changes: &'r [Change]) {
-        let is_new = |it: &&Change| !self.context.fence_devices.contains(&it.resource) && !self.is_decided(it);
+        let is_new =
+            |it: &&Change| !self.context.fence_devices.contains(&it.resource) && !self.is_decided(it);
         let mut new = Vec::from_iter(changes.iter().filter(is_new));
         // the clearest first, so that dependent resources can follow them
-        new.sort_by_cached_key(|it| (it.verb != Verb::Fence, self.blamed(it).is_none(), Reverse(self.best_link(it)), it.verb));
+        new.sort_by_cached_key(|it| {
+            (it.verb != Verb::Fence, self.blamed(it).is_none(), Reverse(self.best_link(it)), it.verb)
+        });
         let mut shares: BTreeMap<usize, Vec<Change>> = BTreeMap::new();
         for change in new {
             let index = match change.verb {
@@ -38,7 +41,12 @@ impl<'r> Reader<'r> {
 
     /// Whether it only goes on with an earlier decision.
     fn is_decided(&self, change: &Change) -> bool {
-        let is_rest = |it: &Change| change.verb == Verb::Start && it.verb < Verb::Start && it.verb > Verb::Stop && it.nodes().1 == change.to;
+        let is_rest = |it: &Change| {
+            change.verb == Verb::Start
+                && it.verb < Verb::Start
+                && it.verb > Verb::Stop
+                && it.nodes().1 == change.to
+        };
         let mut earlier = self.decided.get(&*change.resource).into_iter().flatten();
         earlier.any(|(it, _)| it.is_blocked == change.is_blocked && (it.is_same(change) || is_rest(it)))
     }
@@ -53,7 +61,9 @@ impl<'r> Reader<'r> {
         if !matches!(change.verb, Verb::Demote | Verb::Stop | Verb::Recover | Verb::Restart | Verb::Move) {
             return;
         }
-        if !from.is_empty() && (change.was_promoted || change.verb == Verb::Demote || !self.promotable.contains(id)) {
+        if !from.is_empty()
+            && (change.was_promoted || change.verb == Verb::Demote || !self.promotable.contains(id))
+        {
             self.copies.presumed(id, from, self.now);
         }
         if !change.is_blocked {
@@ -65,8 +75,11 @@ impl<'r> Reader<'r> {
     /// The incident that a change belongs to. Without a cause on record, that is one which says so.
     pub(super) fn cause_of(&mut self, change: &Change) -> usize {
         let known = self.blamed(change).or_else(|| Some(self.best_link(change)?.1));
-        let index = known.or_else(|| self.find(|it| it.incident.kind == Kind::Other && it.incident.time_ms == self.now));
-        let index = index.unwrap_or_else(|| self.begin(Kind::Other, &words::unexplained(change), None, Some(change.nodes().0)));
+        let index = known
+            .or_else(|| self.find(|it| it.incident.kind == Kind::Other && it.incident.time_ms == self.now));
+        let index = index.unwrap_or_else(|| {
+            self.begin(Kind::Other, &words::unexplained(change), None, Some(change.nodes().0))
+        });
         self.causes[index].incident.failure |= known.is_none() && change.verb == Verb::Recover;
         index
     }
@@ -80,11 +93,16 @@ impl<'r> Reader<'r> {
             Blame::NoQuorum => self.quorum_trouble(),
             Blame::Constraint(id) => self.find(|it| is_change(it, id)),
             // maintenance or a lack of quorum can delay the effect of these
-            Blame::Resource(id) => self.find_earlier(|it| it.incident.failure && it.resources.contains(id))
+            Blame::Resource(id) => self
+                .find_earlier(|it| it.incident.failure && it.resources.contains(id))
                 .filter(|it| self.recent.contains(it) || self.causes[*it].incident.plan.is_none()),
             Blame::Setting(name) => self
                 .find(|it| is_change(it, name))
-                .or_else(|| self.find(|it| it.incident.kind == Kind::Attribute && it.resources.is_empty() && names(it, name)))
+                .or_else(|| {
+                    self.find(|it| {
+                        it.incident.kind == Kind::Attribute && it.resources.is_empty() && names(it, name)
+                    })
+                })
                 .or_else(|| self.find_earlier(|it| is_change(it, name))),
         }
     }
@@ -103,8 +121,11 @@ impl<'r> Reader<'r> {
             (Link::State, outage.filter(|it| self.causes[*it].incident.failure)),
             (Link::Timing, outage),
         ];
-        let recent = self.recent.iter().filter_map(|it| Some((self.causes[*it].link(change, self.context)?, *it)));
+        let recent =
+            self.recent.iter().filter_map(|it| Some((self.causes[*it].link(change, self.context)?, *it)));
         let best = of_state.into_iter().filter_map(|(link, index)| Some((link, index?))).chain(recent).max();
-        best.filter(|it| it.0 > Link::Destination || change.verb == Verb::Start && it.0 > Link::Timing || !self.is_in_gap())
+        best.filter(|it| {
+            it.0 > Link::Destination || change.verb == Verb::Start && it.0 > Link::Timing || !self.is_in_gap()
+        })
     }
 }

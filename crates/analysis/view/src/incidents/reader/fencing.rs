@@ -25,9 +25,18 @@ impl<'r> Reader<'r> {
         let change = Change { verb: Verb::Fence, from: target.to_owned(), ..Change::default() };
         let stop = node.failed_stop.filter(|it| self.recent.contains(&it.1));
         let returned = node.incident.filter(|it| self.recent.contains(it));
-        let candidates = [self.trouble(target), blamed, stop.map(|it| it.1), returned, self.best_link(&change).map(|it| it.1)];
+        let candidates = [
+            self.trouble(target),
+            blamed,
+            stop.map(|it| it.1),
+            returned,
+            self.best_link(&change).map(|it| it.1),
+        ];
         if let Some(index) = candidates.into_iter().flatten().find(|it| self.causes[*it].incident.failure) {
-            self.advise(index, stop.filter(|it| it.1 == index).map(|it| advice::of_fencing_after_stop(it.0, target)));
+            self.advise(
+                index,
+                stop.filter(|it| it.1 == index).map(|it| advice::of_fencing_after_stop(it.0, target)),
+            );
             return index;
         }
         if node.state == State::Unseen {
@@ -63,12 +72,17 @@ impl<'r> Reader<'r> {
     pub(super) fn fenced(&mut self, target: &'r str, device: &str, executor: &str, earliest: u64) {
         let node = *self.node(target);
         // each of several requests for one fencing reports its result
-        if node.state == State::Fenced && node.fencing.is_none() && self.now.saturating_sub(node.gone_ms) < MEMORY {
+        if node.state == State::Fenced
+            && node.fencing.is_none()
+            && self.now.saturating_sub(node.gone_ms) < MEMORY
+        {
             return;
         }
         let (index, requested) = (self.cause_of_fencing(target, None, ""), node.fencing.map(|it| it.0));
         let when = match requested {
-            _ if earliest < self.now && device.is_empty() && executor.is_empty() => " by now; the exact time is unknown".to_owned(),
+            _ if earliest < self.now && device.is_empty() && executor.is_empty() => {
+                " by now; the exact time is unknown".to_owned()
+            }
             Some(since) => format!(" in {}", duration(self.now.saturating_sub(since))),
             None => String::new(),
         };

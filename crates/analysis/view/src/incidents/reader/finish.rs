@@ -17,7 +17,9 @@ impl Reader<'_> {
             node.incident.into_iter().for_each(|it| self.causes[it].incident.open |= awaits_fencing);
         }
         let mut causes = self.causes;
-        let mut all = Vec::from_iter(self.copies.finish().flat_map(|(id, copies)| outages::of_service(id, copies, gaps, context)));
+        let mut all = Vec::from_iter(
+            self.copies.finish().flat_map(|(id, copies)| outages::of_service(id, copies, gaps, context)),
+        );
         all.sort_by_key(|it| it.began_ms);
         let mut unexplained = Vec::new();
         for outage in all {
@@ -26,8 +28,12 @@ impl Reader<'_> {
                 None => unexplained.push(outage),
             }
         }
-        causes.extend(unexplained.chunk_by(|one, next| next.began_ms - one.began_ms <= MEMORY).map(without_cause));
-        causes.retain(|Cause { incident: it, .. }| it.failure || !it.steps.is_empty() || !it.outages.is_empty());
+        causes.extend(
+            unexplained.chunk_by(|one, next| next.began_ms - one.began_ms <= MEMORY).map(without_cause),
+        );
+        causes.retain(|Cause { incident: it, .. }| {
+            it.failure || !it.steps.is_empty() || !it.outages.is_empty()
+        });
         causes.sort_by_key(|it| it.incident.time_ms);
         causes.iter_mut().for_each(|it| add_unknown(it, gaps));
         evidence::attach(&mut causes, &self.record.quotes, context);
@@ -39,10 +45,17 @@ impl Reader<'_> {
 fn without_cause(outages: &[Outage]) -> Cause {
     let resources = BTreeSet::from_iter(outages.iter().map(|it| it.service.clone()));
     let nodes = BTreeSet::from_iter(outages.iter().map(|it| it.from.clone()));
-    let cause = format!("{} had stopped on {}; {}", words::list(&resources), words::list(&nodes), words::UNKNOWN);
+    let cause =
+        format!("{} had stopped on {}; {}", words::list(&resources), words::list(&nodes), words::UNKNOWN);
     let time_ms = outages.first().map_or(0, |it| it.began_ms);
     Cause {
-        incident: Incident { time_ms, kind: Kind::Other, cause, outages: outages.to_vec(), ..Incident::default() },
+        incident: Incident {
+            time_ms,
+            kind: Kind::Other,
+            cause,
+            outages: outages.to_vec(),
+            ..Incident::default()
+        },
         first_ms: outages.iter().filter_map(|it| it.last_seen_ms).min().unwrap_or(time_ms),
         last_ms: time_ms,
         nodes,
@@ -66,6 +79,8 @@ fn add_unknown(cause: &mut Cause, gaps: &[Gap]) {
         .find_map(|(from, to)| Gap::within(gaps, from, to).find(|it| !it.is_cluster_down));
     if let Some(gap) = gap {
         incident.open &= gap.to_ms < cause.last_ms;
-        incident.unknown.push(format!("part of this, because the record has a gap: {}", words::where_to_ask(gap)));
+        incident
+            .unknown
+            .push(format!("part of this, because the record has a gap: {}", words::where_to_ask(gap)));
     }
 }

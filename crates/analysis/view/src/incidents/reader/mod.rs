@@ -98,21 +98,40 @@ impl<'r> Reader<'r> {
             What::SecondCopy { resource, nodes } => self.second_copy(resource, nodes),
             What::Decision { input, changes } => self.decision(input.as_deref(), changes),
             What::Idle => self.idle(),
-            What::FenceRequested { target, by, reason } => self.fence_requested(target, by.as_deref(), reason),
-            What::Fenced { target, device, executor } => self.fenced(target, device, executor, fact.earliest_ms),
+            What::FenceRequested { target, by, reason } => {
+                self.fence_requested(target, by.as_deref(), reason)
+            }
+            What::Fenced { target, device, executor } => {
+                self.fenced(target, device, executor, fact.earliest_ms)
+            }
             What::FenceFailed { target, reason } => self.fence_failed(target, reason),
             What::Attribute { node, name, before, value } => self.attribute(node, name, before, value),
             What::Configured { differences, subjects, by } => self.configured(differences, subjects, by),
             What::Maintenance { subject, is_on } => self.maintenance(subject.as_deref(), *is_on),
-            What::Requested { text, resource } => _ = self.begin(Kind::Request, text, resource.as_deref(), None),
+            What::Requested { text, resource } => {
+                _ = self.begin(Kind::Request, text, resource.as_deref(), None)
+            }
             What::Note { subject, text, is_failure } => self.note(subject.as_deref(), text, *is_failure),
         }
     }
 
-    fn begin<'a>(&mut self, kind: Kind, title: &str, resources: impl IntoIterator<Item = &'a str>, node: Option<&str>) -> usize {
-        let failure = matches!(kind, Kind::Failure | Kind::LostNode | Kind::Split | Kind::Fencing | Kind::SecondCopy);
+    fn begin<'a>(
+        &mut self,
+        kind: Kind,
+        title: &str,
+        resources: impl IntoIterator<Item = &'a str>,
+        node: Option<&str>,
+    ) -> usize {
+        let failure =
+            matches!(kind, Kind::Failure | Kind::LostNode | Kind::Split | Kind::Fencing | Kind::SecondCopy);
         let mut cause = Cause {
-            incident: Incident { time_ms: self.now, kind, cause: self.context.mask.text(title), failure, ..Incident::default() },
+            incident: Incident {
+                time_ms: self.now,
+                kind,
+                cause: self.context.mask.text(title),
+                failure,
+                ..Incident::default()
+            },
             nodes: node.into_iter().map(str::to_owned).collect(),
             first_ms: self.now,
             last_ms: self.now,
@@ -158,9 +177,11 @@ impl<'r> Reader<'r> {
 
     fn note(&mut self, subject: Option<&str>, text: &str, is_failure: bool) {
         let index = match subject {
-            Some(name) => self
-                .last_trouble(name)
-                .or_else(|| self.find(|it| it.affected.contains(name) || it.incident.failure && it.resources.contains(name))),
+            Some(name) => self.last_trouble(name).or_else(|| {
+                self.find(|it| {
+                    it.affected.contains(name) || it.incident.failure && it.resources.contains(name)
+                })
+            }),
             None => self.find(|it| it.incident.open),
         };
         index.into_iter().for_each(|it| self.step(it, text, is_failure));

@@ -118,7 +118,11 @@ impl<'r> Reader<'r> {
 
     pub(super) fn lost(&mut self, name: &'r str, last_seen: Option<u64>, how: Loss) {
         let (now, node) = (self.now, *self.node(name));
-        let state = if matches!(how, Loss::DaemonEnded | Loss::DaemonReplaced) { State::Restarting } else { State::Lost };
+        let state = if matches!(how, Loss::DaemonEnded | Loss::DaemonReplaced) {
+            State::Restarting
+        } else {
+            State::Lost
+        };
         if node.state == state || matches!(node.state, State::Lost | State::Fenced | State::Left) {
             return;
         }
@@ -128,7 +132,9 @@ impl<'r> Reader<'r> {
         let index = fencing.unwrap_or_else(|| self.begin_for(name, Predicate::Lost(how), last_seen));
         self.depart(name, state, index, last_seen);
         match how {
-            Loss::Unknown | Loss::CutOff | Loss::Isolated => self.copies.lose(name, End::possible(last_seen, now, Some(index))),
+            Loss::Unknown | Loss::CutOff | Loss::Isolated => {
+                self.copies.lose(name, End::possible(last_seen, now, Some(index)))
+            }
             Loss::Down => self.copies.lose(name, End::certain(last_seen, now, Some(index))),
             Loss::Paused { from_ms, to_ms } => {
                 for id in self.copies.on(name) {
@@ -140,7 +146,8 @@ impl<'r> Reader<'r> {
         }
         match how {
             _ if fencing.is_some() => {}
-            Loss::Unknown => self.admit(index, format!("why {name} was lost, and whether it kept running: see its own logs")),
+            Loss::Unknown => self
+                .admit(index, format!("why {name} was lost, and whether it kept running: see its own logs")),
             Loss::Down => self.advise(index, [advice::of_dead_host(name)]),
             _ => {}
         }
@@ -170,14 +177,16 @@ impl<'r> Reader<'r> {
         }
         if let Some(index) = index.filter(|it| self.causes[*it].incident.failure && self.is_current(*it)) {
             let what = if has_rebooted { "had rebooted, and started" } else { "started again" };
-            let after = last_seen.map(|it| format!(" {} after its last sign of life", duration(self.now.saturating_sub(it))));
+            let after = last_seen
+                .map(|it| format!(" {} after its last sign of life", duration(self.now.saturating_sub(it))));
             self.step(index, &format!("{name} {what}{}", after.unwrap_or_default()), false);
         }
     }
 
     /// Whether the cluster is not done with it, or a service is still down because of it.
     fn is_current(&self, index: usize) -> bool {
-        self.recent.contains(&index) || self.causes[index].affected.iter().any(|id| self.copies.down_by(id, self.now) == Some(index))
+        self.recent.contains(&index)
+            || self.causes[index].affected.iter().any(|id| self.copies.down_by(id, self.now) == Some(index))
     }
 
     pub(super) fn joined(&mut self, name: &'r str) {
@@ -186,7 +195,10 @@ impl<'r> Reader<'r> {
         if matches!(node.state, State::Member | State::Leaving) {
             return;
         }
-        if let Some(index) = self.trouble(name).filter(|it| node.state == State::Restarting || !doubted.is_empty() || self.is_current(*it)) {
+        if let Some(index) = self
+            .trouble(name)
+            .filter(|it| node.state == State::Restarting || !doubted.is_empty() || self.is_current(*it))
+        {
             self.step(index, &format!("{name} joined"), false);
             self.causes[index].out_of_sight.extend(doubted.into_iter().map(str::to_owned));
         }

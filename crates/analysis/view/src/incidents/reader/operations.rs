@@ -68,10 +68,15 @@ impl<'r> Reader<'r> {
             self.joined(id);
         }
         let is_complete = |change: &Change| match change.verb {
-            Verb::Recover | Verb::Restart | Verb::Move => verb == if change.was_promoted { Verb::Promote } else { Verb::Start },
+            Verb::Recover | Verb::Restart | Verb::Move => {
+                verb == if change.was_promoted { Verb::Promote } else { Verb::Start }
+            }
             planned => planned == verb,
         };
-        self.decided.get_mut(id).into_iter().for_each(|all| all.retain(|it| !is_complete(it.0) || it.0.nodes().1 != node));
+        self.decided
+            .get_mut(id)
+            .into_iter()
+            .for_each(|all| all.retain(|it| !is_complete(it.0) || it.0.nodes().1 != node));
     }
 
     /// The incident of the decision that an operation carries out.
@@ -79,7 +84,9 @@ impl<'r> Reader<'r> {
         let mut all = self.decided.get(&*it.resource)?.iter();
         match &*it.action {
             "monitor" => None,
-            "stop" | "demote" => all.find(|(change, _)| change.verb < Verb::Start && change.nodes().0 == it.node),
+            "stop" | "demote" => {
+                all.find(|(change, _)| change.verb < Verb::Start && change.nodes().0 == it.node)
+            }
             _ => all.rfind(|(change, _)| change.nodes().1 == it.node),
         }
         .map(|it| it.1)
@@ -116,15 +123,27 @@ impl<'r> Reader<'r> {
                 }
                 let alarm = failure.alarm.as_ref().map(|it| it.0);
                 let last_checked = alarm.or_else(|| self.last_check(it, began));
-                let end = End { last_checked, ..End::certain(last_checked, alarm.unwrap_or(self.now), Some(index)) };
+                let end = End {
+                    last_checked,
+                    ..End::certain(last_checked, alarm.unwrap_or(self.now), Some(index))
+                };
                 self.copies.end(id, node, end);
                 self.causes[index].first_ms = self.causes[index].first_ms.min(last_checked.unwrap_or(began));
-                if let Some(since) = self.copies.monitoring.maintenance_before(id, node, began).filter(|_| alarm.is_none()) {
+                if let Some(since) =
+                    self.copies.monitoring.maintenance_before(id, node, began).filter(|_| alarm.is_none())
+                {
                     let length = duration(self.now.saturating_sub(since));
-                    self.admit(index, format!("when {id} failed: maintenance mode had turned its monitor off {length} earlier"));
+                    self.admit(
+                        index,
+                        format!(
+                            "when {id} failed: maintenance mode had turned its monitor off {length} earlier"
+                        ),
+                    );
                 }
             }
-            "stop" | "demote" => self.copies.doubt(id, node, End::possible(Some(began), self.now, Some(index))),
+            "stop" | "demote" => {
+                self.copies.doubt(id, node, End::possible(Some(began), self.now, Some(index)))
+            }
             "start" | "promote" => self.copies.missing(id, node, self.now, None),
             _ => {}
         }
