@@ -203,11 +203,10 @@ impl<'e> Fields<'e> {
                 Data::Silence { nodes: self.list("nodes"), silent_ms: self.parsed("silent_ms").unwrap_or(0) }
             }
             "second_copy" => Data::SecondCopy { resource: self.resource(), nodes: self.list("nodes") },
+            topic @ ("quorum" | "no_quorum") => Data::Quorum(topic == "quorum"),
             "evidence" => sentences::evidence(message),
             _ if self.0.is_failover_summary() => sentences::failover(message),
-            "" => {
-                sentences::silence(message).or_else(|| sentences::second_copy(message)).unwrap_or(Data::Other)
-            }
+            "" => sentences::notice(message).unwrap_or(Data::Other),
             _ => Data::Other,
         }
     }

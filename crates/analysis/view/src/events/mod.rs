@@ -23,6 +23,8 @@ pub enum Data<'e> {
         has_lost_corosync: bool,
     },
     View(View<'e>),
+    /// It was gained or lost while the members stayed the same.
+    Quorum(bool),
     Joined(Joined<'e>),
     ShutdownRequested {
         node: &'e str,

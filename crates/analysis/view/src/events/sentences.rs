@@ -20,15 +20,23 @@ pub(super) fn exiting(end: End, reason: &str) -> Data<'_> {
     Data::Exiting { end, reason, has_lost_corosync: reason.starts_with("messaging lost") }
 }
 
+pub(super) fn notice(message: &str) -> Option<Data<'_>> {
+    match message {
+        "quorum was gained" => Some(Data::Quorum(true)),
+        "quorum was lost" => Some(Data::Quorum(false)),
+        _ => silence(message).or_else(|| second_copy(message)),
+    }
+}
+
 /// `node1 has been silent for 0.45 s`
-pub(super) fn silence(message: &str) -> Option<Data<'_>> {
+fn silence(message: &str) -> Option<Data<'_>> {
     let (node, length) = message.strip_suffix(" s")?.split_once(" has been silent for ")?;
     let length = std::time::Duration::try_from_secs_f64(length.parse().ok()?).ok()?;
     Some(Data::Silence { nodes: vec![node], silent_ms: length.as_millis().try_into().ok()? })
 }
 
 /// `web was found running on node1 and node2 at the same time: ...`
-pub(super) fn second_copy(message: &str) -> Option<Data<'_>> {
+fn second_copy(message: &str) -> Option<Data<'_>> {
     let (resource, rest) = message.split_once(" at the same time")?.0.split_once(" was found ")?;
     Some(Data::SecondCopy { resource, nodes: rest.split_once(" on ")?.1.split(" and ").collect() })
 }

@@ -23,6 +23,8 @@ pub(super) struct Cause {
     pub last_ms: u64,
     /// The cluster has made a decision since.
     pub is_considered: bool,
+    /// Its node is a member again.
+    pub is_repaired: bool,
     /// What its title says about its nodes.
     pub predicate: Option<super::words::Predicate>,
 }
@@ -34,13 +36,13 @@ pub(super) enum Link {
     Timing,
     /// The destination has joined, or its settings have changed.
     Destination,
-    /// A setting of a related resource has changed, or an attribute of the origin.
+    /// A setting of a related resource has changed, or one of the origin.
     NearbySetting,
     /// A related resource has failed, or is being changed.
     Family,
     /// The cluster is already changing this resource because of it.
     Sequel,
-    /// A setting of this resource or of its node has just changed.
+    /// A setting of this resource has just changed.
     Setting,
     /// The resource is to stop for lack of quorum, or to start after an outage.
     State,
@@ -70,11 +72,12 @@ impl Cause {
         let is_setting = matches!(kind, Kind::Change | Kind::Attribute | Kind::Request);
         let is_related = self.families.contains(&context.family(id));
         let is_general = self.resources.is_empty();
+        let goes_on = self.incident.open && !self.is_repaired;
         let links = [
             (Link::Failure, is_connection || is_fault && is_named && is_origin),
-            (Link::Setting, kind == Kind::Change && is_new && (is_named || is_origin)),
-            (Link::Sequel, self.incident.open && self.affected.contains(id)),
-            (Link::Family, is_related && (is_fault || self.incident.open)),
+            (Link::Setting, kind == Kind::Change && is_new && is_named),
+            (Link::Sequel, goes_on && self.affected.contains(id)),
+            (Link::Family, is_related && (is_fault || goes_on)),
             (Link::NearbySetting, is_setting && (is_related || is_general && is_origin)),
             (
                 Link::Destination,

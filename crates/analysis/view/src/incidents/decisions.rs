@@ -116,7 +116,11 @@ fn changes(model: &Model<'_>, mut explain: impl FnMut(&ResourceChange) -> Option
             reason: reason.unwrap_or_default(),
             is_blocked: it.blocked,
             was_promoted: resource.current_role == cib::value::Role::Promoted,
-            blame: None,
+            blame: it
+                .origin
+                .map(|it| &model.nodes[it])
+                .filter(|it| it.standby && it.online && !it.standby_on_fail && !resource.failed)
+                .map(|it| record::Blame::Setting(it.name.to_string())),
         })
     });
     fences.chain(changes).collect()

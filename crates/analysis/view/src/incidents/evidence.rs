@@ -39,7 +39,9 @@ pub(super) fn attach(causes: &mut [Cause], quotes: &[Quote], context: &Context) 
 
 fn is_about(quote: &Quote, cause: &Cause) -> bool {
     let is_there = quote.node.is_empty() || cause.nodes.contains(&quote.node);
-    let is_unplanned = cause.incident.failure || matches!(cause.incident.kind, Kind::Attribute | Kind::Other);
+    let is_unplanned = cause.incident.failure
+        || cause.incident.steps.iter().any(|it| it.failure)
+        || matches!(cause.incident.kind, Kind::Attribute | Kind::Other);
     is_unplanned
         && match &quote.resource {
             Some(id) => cause.resources.contains(id) || is_there && cause.affected.contains(id),

@@ -75,7 +75,7 @@ fn between(
 ) -> Outage {
     let (began_ms, ended_ms) = (end.down.unwrap_or(end.noticed), next.map(|it| it.since));
     let (first, last) = (end.last_seen.unwrap_or(began_ms), ended_ms.unwrap_or(context.end_ms));
-    let gap_after = |time| Gap::within(gaps, time, last).find(|it| !it.is_cluster_down && it.to_ms > time);
+    let gap_after = |time| Gap::within(gaps, time, last).find(|it| it.is_notable() && it.to_ms > time);
     let is_down_now = next.is_none() && context.services.get(id).is_some_and(|it| !it.is_up);
     let down_until =
         next.map(|it| it.earliest).or(is_down_now.then_some(last)).filter(|_| end.down.is_some());

@@ -26,6 +26,11 @@ pub struct Gap {
 }
 
 impl Gap {
+    /// In a shorter one, such as the last unwritten events of a host, no service can have started and stopped again.
+    pub fn is_notable(&self) -> bool {
+        !self.is_cluster_down && self.to_ms.saturating_sub(self.from_ms) >= 2000
+    }
+
     /// Those of the sorted gaps that overlap a period.
     pub(super) fn within(gaps: &[Gap], from_ms: u64, to_ms: u64) -> impl Iterator<Item = &Gap> {
         gaps[gaps.partition_point(|it| it.to_ms < from_ms)..].iter().take_while(move |it| it.from_ms <= to_ms)
@@ -181,6 +186,8 @@ pub enum Loss {
     /// It may have kept running until it was fenced.
     #[default]
     Unknown,
+    /// The same, but the witnesses lost their quorum, so it may be they who were cut off.
+    OutOfReach,
     /// Its own record ends before the others lost it.
     Down,
     /// It kept running on the other side of a split.
@@ -197,6 +204,8 @@ pub enum Loss {
     DaemonEnded,
     /// An upgrade, or a restart on request.
     DaemonReplaced,
+    /// One of those two: it was back at once, and its own record is missing.
+    Brief,
 }
 
 /// The result of an operation. A probe is a `monitor` without an interval.

@@ -11,9 +11,11 @@ const OWN_OPTIONS: [&str; 5] =
 
 /// Nothing, if the scheduler reads none of the differences. `by`: such as `by ann with pcs on n1`.
 pub fn configured(differences: &[Difference], by: String, context: &Context) -> Vec<What> {
-    let all = Vec::from_iter(differences.iter().filter(|it| matters(it, context)));
+    let scores = Vec::from_iter(differences.iter().filter_map(promotion_score));
+    let all =
+        Vec::from_iter(differences.iter().filter(|it| matters(it, context) && promotion_score(it).is_none()));
     if all.is_empty() {
-        return Vec::new();
+        return scores;
     }
     let text = |it: &&Difference| match &it.what {
         difference::What::Setting { name, .. } if context.mask.is_secret(name) => {
@@ -23,7 +25,7 @@ pub fn configured(differences: &[Difference], by: String, context: &Context) -> 
     };
     let subjects = Option::from_iter(all.iter().map(|it| subject(it, context))).unwrap_or_default();
     let change = What::Configured { differences: all.iter().map(text).collect(), subjects, by };
-    [change].into_iter().chain(all.into_iter().filter_map(maintenance)).collect()
+    [change].into_iter().chain(all.into_iter().filter_map(maintenance)).chain(scores).collect()
 }
 
 /// Agents keep time stamps and other notes in node attributes.
@@ -45,6 +47,18 @@ fn subject(it: &Difference, context: &Context) -> Option<String> {
     let is_known = matches!(&*it.kind, "primitive" | "node")
         || context.members.get(&it.id).is_some_and(|it| !it.is_empty());
     is_known.then_some(&*it.id).or(moved).map(str::to_owned)
+}
+
+/// Some agents keep theirs in the configuration.
+fn promotion_score(it: &Difference) -> Option<What> {
+    let difference::What::Setting { name, before, after } = &it.what else { return None };
+    let [before, value] = [before, after].map(|it| it.clone().unwrap_or_default());
+    (it.kind == "node" && name.starts_with("master-")).then(|| What::Attribute {
+        node: it.id.clone(),
+        name: name.clone(),
+        before,
+        value,
+    })
 }
 
 fn maintenance(it: &Difference) -> Option<What> {

@@ -93,10 +93,10 @@ fn a_request_without_effect_is_not_the_cause_of_a_later_change() {
 
 #[test]
 fn each_loss_of_a_node_is_an_incident_that_lasts_until_its_last_step() {
-    let journal = "1000 view lost=node2\n4000 view came=node2\n9000 view lost=node2";
+    let journal = "1000 view lost=node2\n7000 view came=node2\n9000 view lost=node2";
     assert_eq!(summary(journal), ["node2 was lost"; 2]);
     let all = incidents(&record(journal), &context());
-    assert_eq!([3000, 5000].map(|since| all[0].overlaps(&(since..=6000))), [true, false]);
+    assert_eq!([3000, 7500].map(|since| all[0].overlaps(&(since..=8000))), [true, false]);
 }
 
 #[test]
@@ -165,6 +165,24 @@ fn the_loser_of_a_fence_race_does_not_blame_the_winner() {
         summary(journal),
         ["the network was split: node1 was cut off, and kept running; web down for 1.0 s to 2.5 s"]
     );
+}
+
+#[test]
+fn one_side_alone_does_not_blame_the_other() {
+    assert_eq!(
+        summary("9000 view members=node1 lost=node2+node3 quorate=false"),
+        ["contact with node2, node3 was lost; the cause is unknown"]
+    );
+    // an upgrade, as another node of release 0.4.0 has recorded it
+    assert_eq!(summary("9000 view lost=node2\n9500 view came=node2"), [""; 0]);
+}
+
+#[test]
+fn a_daemon_can_join_before_it_records_its_start() {
+    let journal = r#"9000 view members=node1 lost=node2 ends={"node":"node2","how":"daemon"}
+        9400 view members=node1+node2 came=node2
+        9950 joined starts={"node":"node2","started_ms":9500,"rebooted":false,"previous":"abrupt"}"#;
+    assert_eq!(summary(journal), ["the daemon ended unexpectedly on node2"]);
 }
 
 #[test]

@@ -26,7 +26,7 @@ impl Predicate {
     pub fn kind(self) -> Kind {
         match self {
             Predicate::Lost(Loss::CutOff) => Kind::Split,
-            Predicate::Lost(Loss::DaemonEnded | Loss::DaemonReplaced) => Kind::Restart,
+            Predicate::Lost(Loss::DaemonEnded | Loss::DaemonReplaced | Loss::Brief) => Kind::Restart,
             Predicate::Joined => Kind::Join,
             Predicate::Left => Kind::Shutdown,
             _ => Kind::LostNode,
@@ -49,6 +49,8 @@ impl Predicate {
             Predicate::Lost(Loss::DaemonReplaced) => {
                 format!("the daemon was upgraded or replaced on {names}")
             }
+            Predicate::Lost(Loss::Brief) => format!("the daemon was briefly absent on {names}; {UNKNOWN}"),
+            Predicate::Lost(Loss::OutOfReach) => format!("contact with {names} was lost; {UNKNOWN}"),
             Predicate::Crashed => format!("{names} rebooted without a shutdown"),
             Predicate::Restarted => format!("the host or the daemon of {names} restarted without a shutdown"),
             Predicate::Missing => format!("{names} {was} missing when the cluster started again"),

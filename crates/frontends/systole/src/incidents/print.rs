@@ -5,9 +5,8 @@ use commands::{clock, plain};
 use view::incidents::record::Gap;
 use view::incidents::{Incident, Outage, Step, where_to_ask};
 
-/// So many gaps are listed, the longest first. A shorter one than this, in milliseconds, is not.
+/// So many gaps are listed, the longest first.
 const MAX_GAPS: usize = 8;
-const MIN_GAP: u64 = 2000;
 
 pub(super) fn moment(time_ms: u64) -> String {
     format!("{} {}", clock::day(time_ms), clock::time_of_day(time_ms).split('.').next().unwrap_or_default())
@@ -75,7 +74,7 @@ fn of_outage(Outage { service, length, from, to, in_gap, .. }: &Outage) -> Strin
 /// What is unknown because of these gaps.
 pub(super) fn gaps(gaps: &[&Gap]) -> Vec<String> {
     let length = |it: &Gap| it.to_ms.saturating_sub(it.from_ms);
-    let mut gaps = Vec::from_iter(gaps.iter().copied().filter(|it| length(it) >= MIN_GAP));
+    let mut gaps = Vec::from_iter(gaps.iter().copied().filter(|it| it.is_notable()));
     gaps.sort_by_key(|it| std::cmp::Reverse(length(it)));
     let more = gaps.split_off(gaps.len().min(MAX_GAPS)).len();
     gaps.sort_by_key(|it| it.from_ms);

@@ -3,7 +3,7 @@
 use cib::difference::{self, Difference};
 
 use crate::events::{self, Asker, Cause, CauseKind, End, PlannedChange};
-use crate::incidents::record::{Blame, Change, Fact, Failure, Operation, Outcome, Start, Verb, What};
+use crate::incidents::record::{Blame, Change, Failure, Operation, Outcome, Start, Verb, What};
 use crate::incidents::words::part;
 
 /// Exit codes of agents.
@@ -27,8 +27,8 @@ pub(super) fn by(asker: &Asker<'_>) -> String {
         .to_owned()
 }
 
-pub(super) fn start(it: &events::Start) -> Fact {
-    let start = Start {
+pub(super) fn start(it: &events::Start) -> What {
+    What::Started(Start {
         node: it.node.clone(),
         has_rebooted: it.rebooted.or((it.previous == End::Replaced).then_some(false)),
         was_clean: match it.previous {
@@ -40,8 +40,7 @@ pub(super) fn start(it: &events::Start) -> Fact {
         last_seen_ms: it.last_alive_ms,
         // a container has the boot time of its host
         down_ms: it.booted_ms.filter(|booted| Some(*booted) > it.last_alive_ms),
-    };
-    Fact::at(it.started_ms, What::Started(start))
+    })
 }
 
 pub(super) fn operation(it: &events::Operation<'_>, now: u64) -> Operation {
@@ -80,7 +79,7 @@ fn failure(it: &events::Operation<'_>, now: u64) -> Failure {
 
 pub(super) fn change(it: PlannedChange) -> Option<Change> {
     let (verb, resource) = (Verb::parse(&it.verb)?, cib::base_name(&it.resource).to_owned());
-    let (blame, reason) = blame(it.cause, &resource).unzip();
+    let (blame, reason) = blame(it.cause, if verb == Verb::Promote { "" } else { &resource }).unzip();
     Some(Change {
         verb,
         resource,

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::runs::{Run, Runs};
-use crate::events::Departure;
 use crate::incidents::Context;
 use crate::incidents::record::Gap;
 
@@ -50,10 +49,8 @@ fn with_quorum(run: &Run<'_>, end: u64) -> Vec<Period> {
     // a record may begin in the middle of a run
     let changes =
         [(run.from, !run.has_start)].into_iter().chain(run.views.iter().map(|it| (it.0, it.1.is_quorate)));
-    // events of these kinds are never sent to other nodes, so the record is the node's own
-    let is_whole = run.entries.iter().any(|it| matches!(&*it.event.kind, "daemon" | "plan-input"));
-    let ends =
-        run.views.iter().map(|it| it.0).chain([if run.is_running && is_whole { end } else { run.until }]);
+
+    let ends = run.views.iter().map(|it| it.0).chain([if run.is_running { end } else { run.until }]);
     changes.zip(ends).filter(|it| it.0.1).map(|((from, _), to)| (from, to)).collect()
 }
 
@@ -74,10 +71,10 @@ fn may_know_more(runs: &Runs<'_>, node: &str, witnesses: &[&Run<'_>], (from, to)
     let (current, next) = runs.around(node, from);
     let is_recorded = current.is_some_and(|it| it.until >= to || next.is_some_and(|it| it.has_start));
     let start = runs.starts.get(node).and_then(|it| it.range(from..).next());
+    let start = start.filter(|(started, _)| next.is_none_or(|it| it.from >= **started));
     let was_down =
         start.and_then(|it| it.1.last_alive_ms).is_some_and(|it| it <= from.saturating_add(HEARTBEAT));
     let mut lost = witnesses.iter().flat_map(|it| it.views_in(from, to)).flat_map(|it| &it.1.lost);
-    let has_vanished =
-        lost.any(|it| it.node == node && matches!(it.how, Departure::Host | Departure::Unknown));
+    let has_vanished = lost.any(|it| it.node == node && super::sides::has_vanished(it));
     !is_recorded && !was_down && (witnesses.is_empty() || has_vanished)
 }

@@ -43,7 +43,9 @@ pub(super) fn translate<'e>(runs: &Runs<'e>, events: &[Witnessed<'_, 'e>], conte
         attributes: BTreeMap::new(),
         inputs: inputs.collect(),
     };
-    translator.record.facts.extend(runs.starts.values().flat_map(BTreeMap::values).map(start));
+    translator.record.facts.extend(
+        runs.starts.values().flat_map(BTreeMap::values).map(|it| Fact::at(runs.first_sign(it), start(it))),
+    );
     for event in events {
         translator.now = event.entry.time;
         translator.of_any_side(event);
@@ -89,7 +91,9 @@ impl<'e> Translator<'_, 'e> {
             Data::Exiting { end: End::Failed, reason, .. } => {
                 self.note(writer, &format!("the daemon of {writer} exited: {reason}"), true)
             }
-            Data::View(view) if it.is_outside && !it.was_outside && !view.lost.is_empty() => {
+            Data::View(view)
+                if it.is_outside && !it.was_outside && view.lost.iter().any(sides::has_vanished) =>
+            {
                 let heard = view
                     .lost
                     .iter()
@@ -121,6 +125,7 @@ impl<'e> Translator<'_, 'e> {
                 self.attribute([node, name, before, value]);
             }
             Data::Planned(plan) => self.planned(plan),
+            Data::Quorum(has_quorum) => self.add(What::Quorum(*has_quorum)),
             Data::Settled => self.add(What::Idle),
             Data::FenceStarted(fence) if fence.action != "on" && fence.client != EARLY_FENCING => {
                 let is_planned = fence.client == cluster_types::fencing::DC_CLIENT && fence.user.is_empty();

@@ -1,6 +1,6 @@
 //! The events of each node, divided into the runs of its daemon and put on one clock.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::Event;
 
@@ -9,6 +9,12 @@ use crate::incidents::Context;
 
 /// Members record one event within so many milliseconds of each other.
 pub(super) const SAME_TIME: u64 = 2000;
+
+/// A daemon records its start within so many milliseconds of connecting to Corosync.
+pub(super) const STARTING: u64 = 5000;
+
+/// A longer pause in an excerpt of a record, in milliseconds, may hide a restart.
+const MAX_PAUSE: u64 = 15_000;
 
 /// A smaller difference between two clocks, in milliseconds, may be the delay of messages.
 const MIN_SKEW: u64 = 500;
@@ -103,6 +109,7 @@ impl<'e> Runs<'e> {
             entries.dedup_by(|one, other| one.event == other.event);
         }
         let mut runs = Runs { of_node: BTreeMap::new(), starts: BTreeMap::new(), offsets: offsets(&records) };
+        let excerpts = excerpts(&records);
         for (node, mut entries) in records {
             for it in &mut entries {
                 it.time = runs.corrected(node, it.time);
@@ -112,16 +119,15 @@ impl<'e> Runs<'e> {
                     _ => {}
                 }
             }
-            runs.of_node.insert(node, divide(entries).into_iter().map(|it| Run::new(node, it)).collect());
+            let max_pause = if excerpts.contains(node) { MAX_PAUSE } else { u64::MAX };
+            runs.of_node
+                .insert(node, divide(entries, max_pause).into_iter().map(|it| Run::new(node, it)).collect());
         }
-        for (node, own) in &mut runs.of_node {
+        for (node, own) in runs.of_node.iter_mut().filter(|it| !excerpts.contains(it.0)) {
             complete(own, runs.starts.entry((*node).to_owned()).or_default());
-            let last =
-                own.last_mut().filter(|it| it.exit.is_none() && context.nodes.get(*node) == Some(&true));
-            if let Some(last) =
-                last.filter(|it| runs.starts[*node].range(it.until.saturating_add(1)..).next().is_none())
-            {
-                last.is_running = true;
+            if let Some(last) = own.last_mut().filter(|it| it.exit.is_none()) {
+                let has_successor = runs.starts[*node].last_key_value().is_some_and(|it| *it.0 > last.until);
+                last.is_running = !has_successor && context.nodes.get(*node) == Some(&true);
             }
         }
         runs
@@ -142,6 +148,24 @@ impl<'e> Runs<'e> {
         self.starts.entry(start.node.clone()).or_default().insert(start.started_ms, start);
     }
 
+    /// The others can see a new daemon shortly before it records its start.
+    pub fn first_sign(&self, start: &Start) -> u64 {
+        let previous = self.starts.get(&start.node).and_then(|it| it.range(..start.started_ms).next_back());
+        let after = start
+            .last_alive_ms
+            .max(previous.map(|it| *it.0))
+            .unwrap_or(0)
+            .max(start.started_ms.saturating_sub(STARTING));
+        let arrival = |run: &Run<'_>| {
+            let views = run.views_in(after, start.started_ms).iter().rev();
+            let mut with_it = views.take_while(|it| it.0 > after && it.1.members.contains(&&*start.node));
+            with_it
+                .find(|it| it.1.came.contains(&&*start.node) && !it.1.came.contains(&run.node))
+                .map(|it| it.0)
+        };
+        self.alive_at(start.started_ms).filter_map(arrival).min().unwrap_or(start.started_ms)
+    }
+
     pub fn all(&self) -> impl Iterator<Item = &Run<'e>> {
         self.of_node.values().flatten()
     }
@@ -160,8 +184,15 @@ impl<'e> Runs<'e> {
     }
 }
 
+/// The nodes of which there may be only the events that they sent to others. Some kinds are never sent, and a receiver has those.
+fn excerpts<'e>(records: &BTreeMap<&'e str, Vec<Entry<'e>>>) -> BTreeSet<&'e str> {
+    let is_private = |it: &Entry<'_>| matches!(&*it.event.kind, "daemon" | "plan-input");
+    let nodes = BTreeSet::from_iter(records.iter().filter(|it| !it.1.iter().any(is_private)).map(|it| *it.0));
+    if nodes.len() < records.len() { nodes } else { BTreeSet::new() }
+}
+
 /// Sequence numbers begin again in each run, but within one they are not quite in the order of the times.
-fn divide(entries: Vec<Entry<'_>>) -> Vec<Vec<Entry<'_>>> {
+fn divide(entries: Vec<Entry<'_>>, max_pause: u64) -> Vec<Vec<Entry<'_>>> {
     let (mut runs, mut current) = (Vec::new(), Vec::<Entry<'_>>::new());
     for entry in entries {
         let has_begun = |it: &Entry<'_>| match it.data {
@@ -169,10 +200,11 @@ fn divide(entries: Vec<Entry<'_>>) -> Vec<Vec<Entry<'_>>> {
             Data::Started(_) => matches!(entry.data, Data::Started(_)),
             _ => true,
         };
-        let counts_anew = current.last().is_some_and(|it| {
-            entry.event.sequence < it.event.sequence / 2 && entry.time - it.time > SAME_TIME
+        let is_break = current.last().is_some_and(|it| {
+            let counts_anew = entry.event.sequence < it.event.sequence / 2;
+            entry.time - it.time > if counts_anew { SAME_TIME } else { max_pause }
         });
-        if counts_anew || entry.is_start() && current.iter().any(has_begun) {
+        if is_break || entry.is_start() && current.iter().any(has_begun) {
             runs.push(std::mem::take(&mut current));
         }
         current.push(entry);

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::runs::{Run, Runs, SAME_TIME};
+use super::runs::{Run, Runs, SAME_TIME, STARTING};
 use crate::events::{Data, Departure, End, MemberEnd, View};
 use crate::incidents::record::{Loss, What};
 
@@ -48,9 +48,12 @@ impl Runs<'_> {
     fn is_fenced_in(&self, run: &Run<'_>, time: u64, view: &View<'_>) -> bool {
         let next = run.views.get(run.views.partition_point(|it| it.0 <= time)).map(|it| it.0);
         let until = next.unwrap_or(run.until.saturating_add(MAX_SILENCE));
-        let others = view.lost.iter().filter_map(|it| match self.around(&it.node, time) {
-            (None, later) => later.filter(|it| !it.has_start),
-            (current, _) => current,
+        let others = view.lost.iter().filter(|it| has_vanished(it)).flat_map(|it| {
+            let (current, next) = self.around(&it.node, time);
+            let has_restarted = |next: &Run<'_>| {
+                self.starts.get(next.node).is_some_and(|it| it.range(time..=next.from).next().is_some())
+            };
+            current.into_iter().chain(next.filter(|it| !it.has_start && !has_restarted(it)))
         });
         others.flat_map(|it| it.entries_in(time, until)).any(|it| {
             matches!(&it.data, Data::FenceDone(it) if it.target == run.node && !it.has_failed && it.action != "on")
@@ -60,16 +63,19 @@ impl Runs<'_> {
     /// What it means that `witness` lost a member at this time. `was_leaving`: that had requested its shutdown.
     pub fn departure(&self, witness: &Run<'_>, time: u64, end: &MemberEnd, was_leaving: bool) -> What {
         let node = end.node.clone();
-        let is_fenced_next = || {
-            let next = witness.entries_in(time, time.saturating_add(MUTUAL));
-            next.iter().any(|it| matches!(&it.data, Data::FenceStarted(it) if it.target == end.node))
-        };
-        if end.how == Departure::Left || end.how == Departure::Unknown && was_leaving && !is_fenced_next() {
+
+        if end.how == Departure::Left
+            || end.how == Departure::Unknown && was_leaving && !begins_fencing(witness, time, &node)
+        {
             return What::Left { node };
         }
         let heard = end.last_heard_ms.map(|it| self.corrected(witness.node, it));
         let last_seen_ms = heard.max(silent_since(witness, time, Some(&node)));
+        let is_minority = witness.views_in(time, time).last().is_some_and(|it| !it.1.is_quorate);
         match self.loss(witness, time, end) {
+            Some(Loss::Unknown) if is_minority && has_vanished(end) => {
+                What::Lost { node, last_seen_ms, how: Loss::OutOfReach }
+            }
             Some(how) => What::Lost { node, last_seen_ms, how },
             None => What::Left { node },
         }
@@ -80,19 +86,24 @@ impl Runs<'_> {
         // its next run may have begun before the others noticed
         let mut views = witness.views_in(0, time).iter().rev();
         let came = views.find(|it| it.0 < time && it.1.came.contains(&&*end.node)).map(|it| it.0);
-        let member_at = came
-            .unwrap_or(time.saturating_sub(SAME_TIME))
-            .saturating_add(SAME_TIME)
-            .min(time.saturating_sub(1));
-        let (run, next) = self.around(&end.node, member_at);
+
         let later = &witness.views[witness.views.partition_point(|it| it.0 < time)..];
         let back = later.iter().find(|it| it.1.came.contains(&&*end.node)).map_or(u64::MAX, |it| it.0);
-        let start = self.starts.get(&end.node).and_then(|it| it.range(member_at + 1..).next()).map(|it| it.1);
-        let start = start.filter(|it| it.started_ms <= back.saturating_add(SAME_TIME));
+        let mut starts = self
+            .starts
+            .get(&end.node)
+            .into_iter()
+            .flat_map(|it| it.range(came.unwrap_or(time.saturating_sub(SAME_TIME))..))
+            .map(|it| it.1);
+        let start = starts
+            .find(|it| Some(self.first_sign(it)) > came)
+            .filter(|it| self.first_sign(it) <= back.saturating_add(SAME_TIME));
+        let (run, next) =
+            self.around(&end.node, start.map_or(time, |it| it.started_ms.min(time)).saturating_sub(1));
         let has_lost_witness = |(at, view): &(u64, View<'_>)| {
             at.abs_diff(time) <= MUTUAL && view.lost.iter().any(|it| it.node == witness.node)
         };
-        if run.is_some_and(|it| {
+        if run.into_iter().chain(next.filter(|it| !it.has_start)).any(|it| {
             it.views_in(time.saturating_sub(MUTUAL), time.saturating_add(MUTUAL)).iter().any(has_lost_witness)
         }) {
             return Some(Loss::CutOff);
@@ -106,6 +117,10 @@ impl Runs<'_> {
         // a node that notices the others' silence is running
         let was_silent =
             run.is_some_and(|it| it.until <= time && silent_since(it, time, Some(witness.node)).is_none());
+        let is_brief = end.how != Departure::Host
+            && back - time <= STARTING
+            && silent_since(witness, time, Some(&end.node)).is_none()
+            && !begins_fencing(witness, time, &end.node);
         let exit = start.map(|it| it.previous).or(run.and_then(|it| it.exit));
         Some(match (exit, start.and_then(|it| it.rebooted)) {
             _ if run.is_some_and(|it| it.has_lost_corosync) => Loss::CorosyncEnded,
@@ -115,9 +130,20 @@ impl Runs<'_> {
             (Some(End::Abrupt), Some(true)) if end.how == Departure::Host && has_own_record && was_silent => {
                 Loss::Down
             }
+            (None | Some(End::Unknown), _) if is_brief => Loss::Brief,
             _ => Loss::Unknown,
         })
     }
+}
+
+/// Whether a member may have gone on without the others.
+pub(super) fn has_vanished(end: &MemberEnd) -> bool {
+    matches!(end.how, Departure::Host | Departure::Unknown)
+}
+
+fn begins_fencing(run: &Run<'_>, time: u64, node: &str) -> bool {
+    let next = run.entries_in(time, time.saturating_add(MUTUAL));
+    next.iter().any(|it| matches!(&it.data, Data::FenceStarted(it) if it.target == node))
 }
 
 /// Since when a run had not heard a node, or any node, before its view of this time.

@@ -120,6 +120,11 @@ impl<'r> Reader<'r> {
             (Link::State, self.quorum_trouble().filter(|_| matches!(change.verb, Verb::Stop | Verb::Demote))),
             (Link::State, outage.filter(|it| self.causes[*it].incident.failure)),
             (Link::Timing, outage),
+            // a node that was cut off can still be stopping its services when it is back
+            (
+                Link::Timing,
+                self.last_trouble(&change.from).filter(|it| self.causes[*it].incident.kind == Kind::Split),
+            ),
         ];
         let recent =
             self.recent.iter().filter_map(|it| Some((self.causes[*it].link(change, self.context)?, *it)));

@@ -76,7 +76,7 @@ fn add_unknown(cause: &mut Cause, gaps: &[Gap]) {
     let gap = [(incident.time_ms.saturating_add(1), cause.last_ms)]
         .into_iter()
         .chain(periods)
-        .find_map(|(from, to)| Gap::within(gaps, from, to).find(|it| !it.is_cluster_down));
+        .find_map(|(from, to)| Gap::within(gaps, from, to).find(|it| it.is_notable()));
     if let Some(gap) = gap {
         incident.open &= gap.to_ms < cause.last_ms;
         incident

@@ -192,7 +192,9 @@ impl<'r> Reader<'r> {
         self.nodes.values_mut().for_each(|it| it.fencing_decided = None);
         self.decided.clear();
         self.recent.iter().for_each(|it| self.causes[*it].incident.open = false);
+        let now = self.now;
         self.forget(|it| match it.incident.kind {
+            Kind::Change if it.incident.time_ms < now => true,
             Kind::Join => false,
             Kind::Attribute => !it.affected.is_empty(),
             _ => it.is_considered || !it.affected.is_empty(),

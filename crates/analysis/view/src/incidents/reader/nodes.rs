@@ -118,11 +118,8 @@ impl<'r> Reader<'r> {
 
     pub(super) fn lost(&mut self, name: &'r str, last_seen: Option<u64>, how: Loss) {
         let (now, node) = (self.now, *self.node(name));
-        let state = if matches!(how, Loss::DaemonEnded | Loss::DaemonReplaced) {
-            State::Restarting
-        } else {
-            State::Lost
-        };
+        let state =
+            if Predicate::Lost(how).kind() == Kind::Restart { State::Restarting } else { State::Lost };
         if node.state == state || matches!(node.state, State::Lost | State::Fenced | State::Left) {
             return;
         }
@@ -132,7 +129,7 @@ impl<'r> Reader<'r> {
         let index = fencing.unwrap_or_else(|| self.begin_for(name, Predicate::Lost(how), last_seen));
         self.depart(name, state, index, last_seen);
         match how {
-            Loss::Unknown | Loss::CutOff | Loss::Isolated => {
+            Loss::Unknown | Loss::OutOfReach | Loss::CutOff | Loss::Isolated => {
                 self.copies.lose(name, End::possible(last_seen, now, Some(index)))
             }
             Loss::Down => self.copies.lose(name, End::certain(last_seen, now, Some(index))),
@@ -142,11 +139,11 @@ impl<'r> Reader<'r> {
                     self.copies.started(id, name, to_ms, to_ms);
                 }
             }
-            Loss::CorosyncEnded | Loss::DaemonEnded | Loss::DaemonReplaced => {}
+            Loss::CorosyncEnded | Loss::DaemonEnded | Loss::DaemonReplaced | Loss::Brief => {}
         }
         match how {
             _ if fencing.is_some() => {}
-            Loss::Unknown => self
+            Loss::Unknown | Loss::OutOfReach => self
                 .admit(index, format!("why {name} was lost, and whether it kept running: see its own logs")),
             Loss::Down => self.advise(index, [advice::of_dead_host(name)]),
             _ => {}
@@ -202,6 +199,7 @@ impl<'r> Reader<'r> {
             self.step(index, &format!("{name} joined"), false);
             self.causes[index].out_of_sight.extend(doubted.into_iter().map(str::to_owned));
         }
+        node.incident.into_iter().for_each(|it| self.causes[it].is_repaired = true);
         *self.node(name) = Node { state: State::Member, failed_stop: None, fencing_decided: None, ..node };
         self.copies.monitoring.set(Pause::Absence(name.to_owned()), false, self.now);
         if node.state != State::Restarting {

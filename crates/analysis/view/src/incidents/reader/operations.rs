@@ -92,13 +92,16 @@ impl<'r> Reader<'r> {
         .map(|it| it.1)
     }
 
-    /// A failure during a recovery is a step of it. Any other begins an incident.
+    /// A failure during a recovery or a switchover is a step of it. Any other begins an incident.
     fn failed(&mut self, it: &'r Operation, failure: &Failure) -> usize {
         let (id, node, text) = (&*it.resource, &*it.node, words::failure(it, failure));
         let is_news = it.action == "monitor" && self.copies.runs_on(id, node);
-        let recovery = self.decided_by(it).filter(|it| self.causes[*it].incident.failure).or_else(|| {
-            self.find(|it| it.incident.failure && it.resources.contains(id)).filter(|_| !is_news)
-        });
+        let is_switchover =
+            |index: usize| it.action == "promote" && self.copies.down_by(id, self.now) == Some(index);
+        let recovery =
+            self.decided_by(it).filter(|it| self.causes[*it].incident.failure || is_switchover(*it)).or_else(
+                || self.find(|it| it.incident.failure && it.resources.contains(id)).filter(|_| !is_news),
+            );
         recovery.into_iter().for_each(|index| self.step(index, &text, true));
         let index = recovery.unwrap_or_else(|| self.begin(Kind::Failure, &text, [id], Some(node)));
         self.causes[index].resources.insert(id.to_owned());
