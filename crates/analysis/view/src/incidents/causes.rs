@@ -87,7 +87,8 @@ impl Cause {
                 Link::Timing,
                 is_new
                     && is_general
-                    && (is_setting && self.nodes.is_empty() || kind == Kind::Join && change.from.is_empty()),
+                    && (is_setting && self.nodes.is_empty()
+                        || kind == Kind::Join && (change.from.is_empty() || is_origin)),
             ),
         ];
         links.into_iter().find(|it| it.1).map(|it| it.0)

@@ -37,8 +37,9 @@ pub(super) fn gaps(runs: &Runs<'_>, context: &Context) -> Vec<Gap> {
             gaps.extend(down.map(|&(from_ms, to_ms)| Gap {
                 from_ms,
                 to_ms,
-                is_cluster_down: true,
-                ..Gap::default()
+                covered: Vec::new(),
+                ask: ask.clone(),
+                is_cluster_down: ask.is_empty(),
             }));
         }
     }

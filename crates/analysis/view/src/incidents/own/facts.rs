@@ -23,6 +23,8 @@ struct Translator<'a, 'e> {
     record: Record,
     now: u64,
     leaving: BTreeSet<&'e str>,
+    /// The nodes that the cluster has lost.
+    absent: BTreeSet<String>,
     /// By node and name: the last value, and when it was set.
     attributes: BTreeMap<(&'e str, &'e str), (&'e str, u64)>,
     /// The files of scheduler inputs, by the number of the transition and the time.
@@ -40,6 +42,7 @@ pub(super) fn translate<'e>(runs: &Runs<'e>, events: &[Witnessed<'_, 'e>], conte
         record: Record::default(),
         now: 0,
         leaving: BTreeSet::new(),
+        absent: BTreeSet::new(),
         attributes: BTreeMap::new(),
         inputs: inputs.collect(),
     };
@@ -164,11 +167,18 @@ impl<'e> Translator<'_, 'e> {
     }
 
     fn view(&mut self, it: &Witnessed<'_, 'e>, view: &View<'e>) {
+        // a node that has stalled notices late that the others went on
+        let was_absent = self.absent.contains(it.run.node);
+        if was_absent && view.came.is_empty() {
+            return;
+        }
         for end in &view.lost {
+            self.absent.insert(end.node.clone());
             self.add(self.runs.departure(it.run, self.now, end, self.leaving.contains(&*end.node)));
         }
-        for node in if it.was_outside { &view.members } else { &view.came } {
+        for node in if it.was_outside || was_absent { &view.members } else { &view.came } {
             self.leaving.remove(node);
+            self.absent.remove(*node);
             self.add(What::Joined { node: (*node).to_owned() });
         }
         self.attributes.retain(|(node, _), _| view.members.contains(node));

@@ -157,11 +157,9 @@ impl<'e> Runs<'e> {
             .unwrap_or(0)
             .max(start.started_ms.saturating_sub(STARTING));
         let arrival = |run: &Run<'_>| {
-            let views = run.views_in(after, start.started_ms).iter().rev();
-            let mut with_it = views.take_while(|it| it.0 > after && it.1.members.contains(&&*start.node));
-            with_it
-                .find(|it| it.1.came.contains(&&*start.node) && !it.1.came.contains(&run.node))
-                .map(|it| it.0)
+            let mut entries = run.entries_in(after.saturating_add(1), start.started_ms).iter();
+            let last = entries.rfind(|it| matches!(it.data, Data::View(_) | Data::Joined(_)))?;
+            matches!(&last.data, Data::View(it) if it.came.contains(&&*start.node) && !it.came.contains(&run.node)).then_some(last.time)
         };
         self.alive_at(start.started_ms).filter_map(arrival).min().unwrap_or(start.started_ms)
     }

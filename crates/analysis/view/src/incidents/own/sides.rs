@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::runs::{Run, Runs, SAME_TIME, STARTING};
+use super::runs::{Entry, Run, Runs, SAME_TIME, STARTING};
 use crate::events::{Data, Departure, End, MemberEnd, View};
 use crate::incidents::record::{Loss, What};
 
@@ -47,7 +47,10 @@ impl Runs<'_> {
     /// Whether a node that this view has lost went on, and fenced its writer.
     fn is_fenced_in(&self, run: &Run<'_>, time: u64, view: &View<'_>) -> bool {
         let next = run.views.get(run.views.partition_point(|it| it.0 <= time)).map(|it| it.0);
-        let until = next.unwrap_or(run.until.saturating_add(MAX_SILENCE));
+        let restart =
+            self.around(run.node, time).1.filter(|it| it.has_start).map(|it| it.from.saturating_add(MUTUAL));
+        let until = next.unwrap_or(run.until.saturating_add(MAX_SILENCE)).min(restart.unwrap_or(u64::MAX));
+        let is_apart = |it: &&Entry<'_>| !matches!(&it.data, Data::View(it) if it.came.contains(&run.node));
         let others = view.lost.iter().filter(|it| has_vanished(it)).flat_map(|it| {
             let (current, next) = self.around(&it.node, time);
             let has_restarted = |next: &Run<'_>| {
@@ -55,7 +58,7 @@ impl Runs<'_> {
             };
             current.into_iter().chain(next.filter(|it| !it.has_start && !has_restarted(it)))
         });
-        others.flat_map(|it| it.entries_in(time, until)).any(|it| {
+        others.flat_map(|it| it.entries_in(time, until).iter().take_while(is_apart)).any(|it| {
             matches!(&it.data, Data::FenceDone(it) if it.target == run.node && !it.has_failed && it.action != "on")
         })
     }
@@ -101,7 +104,9 @@ impl Runs<'_> {
         let (run, next) =
             self.around(&end.node, start.map_or(time, |it| it.started_ms.min(time)).saturating_sub(1));
         let has_lost_witness = |(at, view): &(u64, View<'_>)| {
-            at.abs_diff(time) <= MUTUAL && view.lost.iter().any(|it| it.node == witness.node)
+            Some(*at) >= came
+                && at.abs_diff(time) <= MUTUAL
+                && view.lost.iter().any(|it| it.node == witness.node && has_vanished(it))
         };
         if run.into_iter().chain(next.filter(|it| !it.has_start)).any(|it| {
             it.views_in(time.saturating_sub(MUTUAL), time.saturating_add(MUTUAL)).iter().any(has_lost_witness)

@@ -114,16 +114,18 @@ impl<'r> Reader<'r> {
     /// Of equal links, the newest cause wins. In a gap the true cause may be missing, so weak links do not count.
     pub(super) fn best_link(&self, change: &Change) -> Option<(Link, usize)> {
         let is_start = matches!(change.verb, Verb::Start | Verb::Promote);
+        let is_stop = matches!(change.verb, Verb::Stop | Verb::Demote);
         let outage = self.copies.down_by(&change.resource, self.now).filter(|_| is_start);
         let of_state = [
             (Link::Origin, self.trouble(&change.from).filter(|_| !is_start)),
-            (Link::State, self.quorum_trouble().filter(|_| matches!(change.verb, Verb::Stop | Verb::Demote))),
+            (Link::State, self.quorum_trouble().filter(|_| is_stop)),
             (Link::State, outage.filter(|it| self.causes[*it].incident.failure)),
             (Link::Timing, outage),
             // a node that was cut off can still be stopping its services when it is back
             (
-                Link::Timing,
-                self.last_trouble(&change.from).filter(|it| self.causes[*it].incident.kind == Kind::Split),
+                Link::Family,
+                self.last_trouble(&change.from)
+                    .filter(|it| self.causes[*it].incident.kind == Kind::Split && is_stop),
             ),
         ];
         let recent =

@@ -164,7 +164,9 @@ impl<'r> Reader<'r> {
             };
             let index = self.begin_for(name, predicate, last_seen);
             self.depart(name, state, index, last_seen);
-        } else if node.state == State::Leaving {
+        } else if node.state == State::Unseen && start.has_rebooted != Some(false)
+            || node.state == State::Leaving
+        {
             self.node(name).state = State::Left;
         }
         let index = self.trouble(name);
@@ -202,7 +204,7 @@ impl<'r> Reader<'r> {
         node.incident.into_iter().for_each(|it| self.causes[it].is_repaired = true);
         *self.node(name) = Node { state: State::Member, failed_stop: None, fencing_decided: None, ..node };
         self.copies.monitoring.set(Pause::Absence(name.to_owned()), false, self.now);
-        if node.state != State::Restarting {
+        if !matches!(node.state, State::Restarting | State::Unseen) {
             self.begin_for(name, Predicate::Joined, None);
         }
     }
