@@ -1,14 +1,15 @@
 //! Reads each scheduler input once, on all processors, and keeps only what a timeline needs of it.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use api::Event;
 use cib::difference::Difference;
-use view::incidents::{decisions, event};
+use view::incidents::decisions;
+use view::incidents::record::{Change, What};
 use xml::{Document, Element};
 
+use super::messages::results::{self, Reported};
 use super::report::{self, Input};
 use crate::clock;
 
@@ -21,6 +22,7 @@ pub(super) struct NodeState {
     pub is_unclean: bool,
     pub is_expected: bool,
     pub is_leaving: bool,
+    pub is_remote: bool,
 }
 
 pub(super) struct Snapshot {
@@ -36,16 +38,29 @@ pub(super) struct Snapshot {
     pub configuration: u64,
     /// User, program and node of the last change of the configuration.
     pub author: [String; 3],
-    pub plan: Vec<String>,
+    pub plan: Vec<Change>,
+    pub second_copies: Vec<What>,
+}
+
+/// An entry of the resource history.
+pub(super) struct Recorded {
+    /// The first input that has it.
+    pub rank: Rank,
+    pub result: Reported,
+    /// In epoch seconds; 0 if the entry has no time.
+    pub ended: u64,
+    pub length_ms: u64,
 }
 
 #[derive(Default)]
 pub(super) struct Digest {
     pub snapshots: Vec<Snapshot>,
-    /// Each with the first input that has it, by a hash.
-    pub operations: HashMap<u64, (Rank, Event)>,
+    /// By a hash.
+    pub operations: HashMap<u64, Recorded>,
     /// Between configurations, by their hashes.
     pub differences: BTreeMap<(u64, u64), Vec<Difference>>,
+    /// The names and values of the secret parameters in any configuration.
+    pub secrets: BTreeSet<(String, String)>,
     pub unreadable: Vec<String>,
     previous: Option<Document>,
 }
@@ -67,9 +82,11 @@ pub(super) fn read(inputs: &[Input], last: Option<(&Document, i64)>) -> Digest {
     for part in parts {
         all.snapshots.extend(part.snapshots);
         all.differences.extend(part.differences);
+        all.secrets.extend(part.secrets);
         all.unreadable.extend(part.unreadable);
-        for (key, (rank, operation)) in part.operations {
-            all.operations.entry(key).and_modify(|it| it.0 = it.0.min(rank)).or_insert((rank, operation));
+        for (key, operation) in part.operations {
+let rank = operation.rank;
+            all.operations.entry(key).and_modify(|it| it.rank = it.rank.min(rank)).or_insert(operation);
         }
     }
     all.snapshots.sort_by_key(|it| it.rank);
@@ -95,11 +112,15 @@ impl Digest {
                 is_unclean: it.unclean,
                 is_expected: it.expected_up,
                 is_leaving: it.shutdown,
+ is_remote: it.is_remote(),
             };
             (it.name.to_string(), state)
         });
         let nodes = hosts.collect();
         let dc = model.nodes.values().find(|it| it.is_dc).map(|it| it.name.to_string()).unwrap_or_default();
+        let mut second_copies = view::incidents::seen(&model);
+second_copies.retain(|it| matches!(it, What::SecondCopy { .. }));
+second_copies.shrink_to_fit();
         scheduler::schedule(&mut model);
         let mut attributes = BTreeMap::new();
         for state in root.child("status").into_iter().flat_map(|it| it.children_named("node_state")) {
@@ -126,6 +147,9 @@ impl Digest {
                 .entry((before.configuration, configuration))
                 .or_insert_with(|| cib::difference::differences(old, document));
         }
+        if before.is_none_or(|it| it.configuration != configuration) {
+self.secrets.extend(secrets(document));
+}
         let same = before.map(|it| &it.attributes).filter(|it| ***it == attributes).cloned();
         self.snapshots.push(Snapshot {
             input,
@@ -138,6 +162,7 @@ impl Digest {
             author: ["update-user", "update-client", "update-origin"]
                 .map(|it| root.attr(it).unwrap_or_default().to_owned()),
             plan: decisions::in_brief(&model),
+second_copies,
         });
     }
 
@@ -150,12 +175,20 @@ impl Digest {
         )
             .hash(&mut hasher);
         match self.operations.get_mut(&hasher.finish()) {
-            Some(known) => known.0 = known.0.min(rank),
+            Some(known) => known.rank = known.rank.min(rank),
             None => self
                 .operations
-                .extend(operation(element, node, resource).map(|it| (hasher.finish(), (rank, it)))),
+                .extend(recorded(element, node, resource, rank).map(|it| (hasher.finish(), it))),
         }
     }
+}
+
+fn secrets(document: &Document) -> impl Iterator<Item = (String, String)> {
+    let mut mask = cib::mask::Mask::default();
+    mask.add_recorded_private(document);
+    let elements = document.root_element().child("configuration").into_iter().flat_map(|it| it.descendants());
+    let pairs = elements.filter_map(|it| it.attr("name").zip(it.attr("value")));
+    pairs.filter(move |(name, value)| mask.value(name, value) != *value).map(|it| (it.0.to_owned(), it.1.to_owned()))
 }
 
 fn hash(element: Option<Element<'_>>) -> u64 {
@@ -167,38 +200,11 @@ fn hash(element: Option<Element<'_>>) -> u64 {
     hasher.finish()
 }
 
-/// The event for an entry of the resource history. Its time is in whole seconds, and 0 if the entry has none.
-pub(super) fn operation(element: Element<'_>, node: &str, resource: &str) -> Option<Event> {
-    let text = |name| element.attr(name).unwrap_or_default();
-    let number = |name| text(name).parse::<u64>().unwrap_or(0).min(u32::MAX.into());
-    let (action, code, interval) = (element.attr("operation")?, text("rc-code"), number("interval"));
-    let status = match text("op-status") {
-        // pending or cancelled
-        "-1" | "1" => return None,
-        "0" | "" => "Done",
-        "2" => "Timed Out",
-        _ => "Error",
-    };
-    let expected = text("transition-key").split(':').nth(2).unwrap_or("0");
-    let is_probe = action == "monitor" && interval == 0;
-    let is_good =
-        code == expected || matches!(code, "190" | "191") || is_probe && matches!(code, "0" | "7" | "8");
-    // a probe that lacks its program only shows that the resource is not running
-    let has_failed = (status != "Done" || !is_good) && !(is_probe && matches!(code, "2" | "5"));
-    // a recurring operation has the time of its result, another that of its beginning
-    let ended = number("last-rc-change") + if interval == 0 { number("exec-time") / 1000 } else { 0 };
-    let fields = [
-        ("node", node),
-        ("resource", cib::base_name(resource)),
-        ("action", action),
-        ("interval", text("interval")),
-        ("exit_code", code),
-        ("expected", expected),
-        ("status", status),
-        ("exit_reason", text("exit-reason")),
-        ("executed", if number("exec-time") > 0 { text("exec-time") } else { "" }),
-        ("call", text("call-id")),
-        ("failed", if has_failed { "true" } else { "" }),
-    ];
-    Some(event(ended * 1000, "operation_done", "", &fields))
+fn recorded(entry: Element<'_>, node: &str, resource: &str, rank: Rank) -> Option<Recorded> {
+    let number = |name| entry.attr(name).and_then(|it| it.parse::<u32>().ok()).map_or(0, u64::from);
+    let (time, length_ms) = (number("last-rc-change"), number("exec-time"));
+    // for a unit or a recurring operation that is the time of the result, otherwise that of the beginning
+    let is_unit = matches!(entry.parent()?.attr("class"), Some("systemd" | "service"));
+    let ended = if is_unit || number("interval") > 0 || time == 0 { time } else { time + length_ms / 1000 };
+    Some(Recorded { rank, result: results::recorded(entry, node, resource)?, ended, length_ms })
 }

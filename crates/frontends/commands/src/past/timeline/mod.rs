@@ -1,97 +1,105 @@
-//! Reconstructs the events of a Pacemaker cluster. Logs have the better times, and scheduler inputs the details; either may be missing.
+//! Reconstructs the record of a Pacemaker cluster. Logs have the better times, and scheduler inputs the details; either may be missing.
+//!
+//! First, both become one list of [`Entry`]s on one clock: `logs`, `skew` and `snapshots`. `runs` finds when each node ran, and `sides`
+//! takes out the view of a node that was cut off. Then each kind of fact is read from that list by a module of its own.
 
-mod merge;
+mod changes;
+mod coverage;
+mod decisions;
+mod entry;
+mod fencing;
+mod logs;
+mod members;
+mod operations;
+mod runs;
 mod sides;
-mod walk;
+mod skew;
+mod snapshots;
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
 
-use api::Event;
-use scheduler::model::PlanOptions;
-use view::incidents::{Context, Fields, places};
+use view::incidents::Context;
+use view::incidents::record::{Fact, Record};
 use xml::Document;
 
-use super::report::Report;
-use super::{Past, inputs, learn};
-use crate::clock;
+use self::entry::Entry;
+use self::runs::Runs;
+use super::evidence::Evidence;
+use super::inputs::{self, Digest};
+use super::report::{self, Report};
+use super::{Past, learn};
 
-/// By how much a time may be off, in milliseconds, if it is from a log with whole seconds, or from a CIB.
-const OF_SECONDS: u64 = 1000;
-const OF_CIB: u64 = 2000;
-
-/// A scheduler input at its place among the events.
-struct Moment<'d> {
-    time_ms: u64,
-    snapshot: &'d inputs::Snapshot,
-    /// The log of its DC is there.
-    is_logged: bool,
-}
-
-/// `last`: the newest CIB, with its time.
-pub(super) fn reconstruct(report: &Report, last: Option<(&Document, i64)>) -> Past {
+/// `last`: the newest CIB, with its time. `is_live`: it is from a running cluster.
+pub(super) fn reconstruct(report: &Report, last: Option<(&Document, i64)>, is_live: bool) -> Past {
     let mut digest = inputs::read(&report.undated_inputs(), last);
-    let operations = Vec::from_iter(std::mem::take(&mut digest.operations).into_values());
-    let mut unknown = Vec::new();
-    let mut logged = merge::logs(report, &digest.snapshots, &operations, last.map(|it| it.1), &mut unknown);
-    let mut moments = merge::moments(&digest.snapshots, &logged);
-    let aside = sides::separate(&mut logged, &mut moments);
-    let has_fractions = logged.iter().any(|it| it.time_ms % 1000 != 0);
-    let precision_ms =
-        match moments.iter().all(|it| it.is_logged || it.snapshot.input.is_none()) && !logged.is_empty() {
-            true if has_fractions => 0,
-            true => OF_SECONDS,
-            false => OF_CIB,
-        };
-    let inputs = Vec::from_iter(moments.iter().filter_map(|it| it.snapshot.input.clone()));
-    let silent = without_log(&logged, &moments);
-    unknown.extend(gaps(&logged, &moments, &silent, &digest.unreadable));
-    let lacks_nodes = !silent.is_empty() || moments.is_empty();
-    let mut context = Context { precision_ms, is_pacemaker: true, lacks_nodes, ..Context::default() };
+    let (mut context, mut unknown) = (context(&digest, last), Vec::new());
+    let mask = context.mask.clone();
+    let mut evidence = Evidence::new(last.map(|it| it.0), &mask);
+    let (mut entries, hosts) = logs::read(report, &digest, last.map(|it| it.1), &mut evidence, &mut context, &mut unknown);
+    let runs = Runs::of(&entries);
+    let last = last.filter(|it| report::has_status(it.0)).map(|it| (it.0, time_of_cib(it, is_live, &entries, &digest)));
+    snapshots::add(&mut entries, &mut digest, last.map(|it| it.1), &runs, &hosts, &context);
+    let nodes = nodes(&entries, &digest, &runs);
+    let sides = sides::separate(&mut entries, &runs, nodes.len());
+
+    context.precision_ms = hosts.precision_ms;
+    context.end_ms = entries.last().map(|it| it.time_ms).max(last.map(|it| it.1)).unwrap_or(0);
+    
+    let gaps = coverage::gaps(&entries, &runs, &sides, &nodes, context.end_ms);
+    let fencing = fencing::facts(&entries, &runs);
+    let mut placed = members::facts(&entries, &runs, &sides, &fencing);
+    placed.extend(fencing);
+    placed.extend(changes::facts(&entries, &digest, &context));
+    placed.extend(operations::facts(&entries, &mask, &mut unknown));
+    placed.extend(decisions::facts(&entries, &digest.snapshots, &gaps));
+    unknown.extend(missing(&digest, &runs, &nodes));
+    drop(entries);
+
+    let seen = last.into_iter().flat_map(|(cib, time_ms)| decisions::seen(cib, time_ms).into_iter().map(move |it| Fact::at(time_ms, it)));
+    placed.extend(seen.map(|it| (usize::MAX, it)));
+    placed.sort_by_cached_key(|(position, fact)| (fact.time_ms, *position));
+    let facts = Vec::from_iter(placed.into_iter().map(|it| it.1));
+    let quotes = evidence.quotes(&facts, |host, stamp| (hosts.node(host).to_owned(), hosts.time_ms(host, stamp)), &mut unknown);
+    let mut past = Past::of_record(Record { facts, gaps, quotes }, context);
+    past.unknown.extend(unknown);
+    past.inputs = digest.snapshots.into_iter().filter_map(|it| it.input).collect();
+    past
+}
+
+/// Its mask also has the secrets that have been replaced since.
+fn context(digest: &Digest, last: Option<(&Document, i64)>) -> Context {
+    let mut context = Context { is_pacemaker: true, ..Context::default() };
     last.into_iter().for_each(|it| learn(&mut context, it.0));
-    let merged = merge::events(logged, operations, &moments, &aside);
-    let events = walk::events(merged, &moments, &digest.differences, &mut context.mask);
-    if let Some((first, document)) = inputs.first().and_then(|it| Some((it, it.read().ok()?))) {
-        context.mask.learn(&document);
-        context.first_places = first_places(&document, first.time, &events);
+    digest.secrets.iter().for_each(|(name, value)| context.mask.add_parameter(name, value));
+    context
+}
+
+/// A saved CIB has only the time of its file, which may be that of a later copy.
+fn time_of_cib((cib, time): (&Document, i64), is_live: bool, entries: &[Entry], digest: &Digest) -> u64 {
+    let end_of = |second: u64| second.min(u32::MAX.into()) * 1000 + 999;
+    let inputs = digest.snapshots.iter().filter(|it| it.input.is_some()).map(|it| it.rank.0.unsigned_abs());
+    let recorded = inputs.chain(digest.operations.values().map(|it| it.ended)).max().map(end_of);
+    let newest = recorded.max(entries.last().map(|it| it.time_ms));
+    end_of(time.unsigned_abs()).min(newest.filter(|_| !is_live && report::date(cib).is_none()).unwrap_or(u64::MAX))
+}
+
+/// The nodes that can be DC, as far as the source names them.
+fn nodes(entries: &[Entry], digest: &Digest, runs: &Runs) -> BTreeSet<String> {
+    if let Some(last) = digest.snapshots.last() {
+        return last.nodes.iter().filter(|it| !it.1.is_remote).map(|it| it.0.clone()).collect();
     }
-    let ends = moments.last().map(|it| it.time_ms).into_iter().chain(events.last().map(|it| it.time_ms));
-    context.end_ms = ends.chain(last.map(|it| it.1.unsigned_abs() * 1000)).max().unwrap_or(0);
-    Past {
-        events: Arc::new(events.into_iter().map(Arc::new).collect()),
-        context,
-        unknown,
-        inputs,
-        _report: None,
-    }
+    let named = BTreeSet::from_iter(entries.iter().filter_map(|it| it.message.node()).chain(runs.nodes()));
+    named.into_iter().take(logs::MAX_HOSTS).map(str::to_owned).collect()
 }
 
-/// Where services ran in the first input, unless an earlier event shows how they got there.
-fn first_places(document: &Document, time: i64, events: &[Event]) -> Vec<(String, String)> {
-    let (cib, _) = cib::Cib::from_document(document);
-    let mut all =
-        places(&scheduler::state::build(&cib, clock::LOCAL.at(time).into(), PlanOptions::default()));
-    let earlier = events.iter().take_while(|it| it.time_ms < time.unsigned_abs() * 1000);
-    let starts = earlier
-        .filter(|it| it.what() == "operation_done" && matches!(it.field("action"), "start" | "promote"));
-    let started = std::collections::BTreeSet::from_iter(starts.map(|it| (it.resource(), it.field("node"))));
-    all.retain(|(id, node)| !started.contains(&(&**id, &**node)));
-    all
+fn missing(digest: &Digest, runs: &Runs, nodes: &BTreeSet<String>) -> impl Iterator<Item = String> {
+    let silent = Vec::from_iter(nodes.iter().map(String::as_str).filter(|it| runs.span(it).is_none()));
+    let logs = match runs.nodes().next() {
+        None if digest.snapshots.is_empty() => Some("what the cluster did: there is neither a log of Pacemaker nor a scheduler input".to_owned()),
+        None => Some("how fencing went, and whether a lost node kept running: there are no logs".to_owned()),
+        Some(_) => (!silent.is_empty()).then(|| format!("what {} logged", silent.join(", "))),
+    };
+    let unreadable = digest.unreadable.first();
+    logs.into_iter().chain(unreadable.map(|it| format!("what {} unreadable scheduler inputs contain ({it})", digest.unreadable.len())))
 }
 
-fn without_log<'m>(logged: &[Event], moments: &'m [Moment<'_>]) -> Vec<&'m str> {
-    let hosts = std::collections::BTreeSet::from_iter(logged.iter().map(|it| &*it.node));
-    let nodes = moments.last().into_iter().flat_map(|it| it.snapshot.nodes.keys());
-    nodes.map(String::as_str).filter(|it| !hosts.iter().any(|host| sides::is_same(host, it))).collect()
-}
-
-fn gaps(logged: &[Event], moments: &[Moment<'_>], silent: &[&str], unreadable: &[String]) -> Vec<String> {
-    let has_inputs = moments.iter().any(|it| it.snapshot.input.is_some());
-    let has_plans = logged.iter().any(|it| it.what() == "plan_saved");
-    let all = [
-        (logged.is_empty()).then(|| "how fencing went, and whether a lost node kept running: there are no logs. Times are to the second".to_owned()),
-        (!logged.is_empty() && !silent.is_empty()).then(|| format!("what {} logged", silent.join(", "))),
-        (!has_inputs && !has_plans).then(|| "the decisions, and the downtime of services that moved: only the node that was DC has them".to_owned()),
-        unreadable.first().map(|it| format!("what {} unreadable scheduler inputs contain ({it})", unreadable.len())),
-    ];
-    all.into_iter().flatten().collect()
-}

@@ -1,0 +1,100 @@
+//! The periods for which the record of the DC is missing. Only the DC knows the decisions, and what the other nodes did.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use view::incidents::record::Gap;
+
+use super::entry::{Entry, between};
+use super::runs::{Run, Runs};
+use super::sides::{AT_ONCE, Sides};
+use crate::past::messages::Message;
+
+type Period = (u64, u64);
+
+struct Source<'e> {
+    entries: &'e [Entry],
+    runs: &'e Runs,
+    sides: &'e Sides,
+    nodes: &'e BTreeSet<String>,
+}
+
+/// Oldest first.
+pub(super) fn gaps(entries: &[Entry], runs: &Runs, sides: &Sides, nodes: &BTreeSet<String>, end_ms: u64) -> Vec<Gap> {
+    let Some(first) = entries.iter().find(|it| it.message.node().is_some() || it.message.is_of_dc()) else { return Vec::new() };
+    let source = Source { entries, runs, sides, nodes };
+    let mut covered = source.terms();
+    covered.extend(source.between_inputs());
+    covered.sort_unstable();
+    let (mut gaps, mut until) = (Vec::new(), None);
+    for (from_ms, to_ms) in covered.into_iter().chain([(end_ms, end_ms)]) {
+        let hole = (until.unwrap_or(first.time_ms), from_ms);
+        if hole.0 < hole.1 {
+            gaps.extend(source.gap(hole, until.is_some(), from_ms == end_ms));
+        }
+        until = until.max(Some(to_ms));
+    }
+    gaps
+}
+
+impl Source<'_> {
+    /// The periods in which a node with a log was DC, each from the election.
+    fn terms(&self) -> Vec<Period> {
+        let mut terms: Vec<Period> = Vec::new();
+        // by node and run: its current term, and the last time at which another node was DC
+        let mut states: BTreeMap<(&str, u64), (Option<usize>, Option<u64>)> = BTreeMap::new();
+        for entry in self.entries.iter().filter(|it| it.is_logged) {
+            let (node, now) = (&*entry.host, entry.time_ms);
+            let Some((run, span)) = self.runs.at(node, now).zip(self.runs.span(node)) else { continue };
+            let (term, followed) = states.entry((node, run.first_ms)).or_default();
+            let is_over = matches!(entry.message, Message::Follows | Message::Election | Message::Stopped | Message::CorosyncDied | Message::ControllerDied);
+            if is_over || self.sides.apart(node, now).is_some() {
+                term.take().into_iter().for_each(|it| terms[it].1 = now);
+                *followed = Some(now);
+            } else if term.is_none() && entry.message.is_of_dc() {
+                let is_from_start = followed.is_none() && (run.has_start || entry.message != Message::Elected);
+                let from_ms = if is_from_start { run.first_ms.max(*span.start()) } else { now.saturating_sub(AT_ONCE) };
+                *term = Some(terms.len());
+                terms.push((from_ms, run.last_ms));
+            }
+        }
+        terms
+    }
+
+    /// Without logs, inputs cover the time up to the next one that follows from them.
+    fn between_inputs(&self) -> Vec<Period> {
+        let mut previous: Option<&Entry> = None;
+        Vec::from_iter(self.entries.iter().filter_map(|entry| {
+            let Message::Snapshot { is_next, .. } = entry.message else { return None };
+            let before = previous.replace(entry).filter(|it| is_next && !self.runs.covers(&it.host, it.time_ms));
+            Some((before?.time_ms, entry.time_ms))
+        }))
+    }
+
+    /// `None` if there was nothing to record. `is_after_dc`: the record of a DC ends where the period begins.
+    fn gap(&self, (from_ms, to_ms): Period, is_after_dc: bool, is_last: bool) -> Option<Gap> {
+        let inside = between(self.entries, from_ms, to_ms);
+        let has_dc = inside.iter().any(|entry| match &entry.message {
+            Message::Follows => entry.time_ms + AT_ONCE < to_ms || is_last,
+            Message::Election => !is_after_dc && from_ms + AT_ONCE < entry.time_ms,
+            Message::Result(it) if entry.is_logged && is_after_dc && !is_last => it.operation.action == "start" && from_ms + 30 * AT_ONCE < entry.time_ms,
+            Message::Result(it) => entry.time_ms > from_ms + AT_ONCE && it.operation.action != "monitor" || entry.is_logged && !is_after_dc,
+            Message::Gone(_) | Message::Fenced { .. } | Message::Attribute { .. } => entry.is_logged && !is_after_dc && is_last,
+            _ => false,
+        });
+        // a member would have logged a new DC
+        let stays = |run: &Run| (run.next_ms.is_none() && is_last || run.last_ms >= to_ms) && run.shutdown_ms.is_none_or(|it| it >= to_ms);
+        let has_witness = self.runs.nodes().any(|it| self.runs.at(it, from_ms).is_some_and(stays) && self.sides.apart(it, from_ms).is_none());
+        if !has_dc && (has_witness || !is_after_dc || self.runs.nodes().next().is_none()) {
+            return None;
+        }
+        let is_covered = |node: &String| self.runs.span(node).is_some_and(|it| *it.start() <= from_ms + AT_ONCE && (is_last || to_ms <= *it.end()));
+        let (covered, mut ask): (Vec<String>, Vec<String>) = self.nodes.iter().cloned().partition(is_covered);
+        if !has_dc && ask.is_empty() && covered.len() > 1 {
+            let ends = covered.iter().filter_map(|it| self.runs.at(it, from_ms)).map(|it| it.shutdown_ms.unwrap_or(it.last_ms));
+            return Some(Gap { from_ms: ends.max()?.clamp(from_ms, to_ms), to_ms, covered, ask, is_cluster_down: true });
+        }
+        let named = BTreeSet::from_iter(inside.iter().filter(|it| matches!(it.message, Message::DcIs(_))).map(Entry::node));
+        ask.sort_by_key(|it| !named.contains(&**it));
+        Some(Gap { from_ms, to_ms, covered, ask, is_cluster_down: false })
+    }
+}

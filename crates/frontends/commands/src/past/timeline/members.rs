@@ -1,0 +1,237 @@
+//! Starts, joins, shutdowns and losses, each once, although every daemon of every node logs them.
+
+use std::collections::BTreeMap;
+
+use view::incidents::record::{Loss, Start, What};
+
+use super::entry::{Entry, Placed, between, near};
+use super::runs::{Run, Runs};
+use super::sides::{AT_ONCE, Sides};
+use crate::past::messages::Message;
+
+/// Corosync forms a new membership at most so many milliseconds after it has lost the token.
+pub(super) const CONSENSUS: u64 = 120_000;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    Member,
+    Leaving,
+    Out,
+}
+
+struct Members<'e> {
+    entries: &'e [Entry],
+    runs: &'e Runs,
+    sides: &'e Sides,
+    position: usize,
+    /// Each with the time since when it holds.
+    states: BTreeMap<String, (State, u64)>,
+    /// The beginning of each node's last run that has been reported.
+    started: BTreeMap<&'e str, u64>,
+    facts: Vec<Placed>,
+}
+
+pub(super) fn facts(entries: &[Entry], runs: &Runs, sides: &Sides, fencing: &[Placed]) -> Vec<Placed> {
+    let fenced = BTreeMap::from_iter(fencing.iter().filter_map(|(position, fact)| match &fact.what {
+        What::Fenced { target, .. } => Some((*position, target)),
+        _ => None,
+    }));
+    let mut members = Members { entries, runs, sides, position: 0, states: BTreeMap::new(), started: BTreeMap::new(), facts: Vec::new() };
+    for (position, entry) in entries.iter().enumerate() {
+        members.position = position;
+        fenced.get(&position).into_iter().for_each(|it| members.set(it, State::Out));
+        members.read(entry);
+    }
+    members.facts
+}
+
+/// The losses of the token that have led to the last of these entries, newest first.
+fn token_losses(before: &[Entry]) -> impl Iterator<Item = &Entry> {
+    let now = before.last().map_or(0, |it| it.time_ms);
+    let is_earlier_ring = move |it: &Entry| matches!(it.message, Message::Ring { .. } | Message::Gone(_)) && it.time_ms + AT_ONCE < now;
+    before.iter().rev().take_while(move |it| !is_earlier_ring(it)).filter(|it| matches!(it.message, Message::TokenLost { .. }))
+}
+
+fn last_token(entry: &Entry) -> Option<u64> {
+    let Message::TokenLost { silent_ms } = entry.message else { return None };
+    entry.time_ms.checked_sub(silent_ms?)
+}
+
+/// When all members were last known to answer.
+pub(super) fn silent_since(before: &[Entry]) -> Option<u64> {
+    token_losses(before).filter_map(last_token).min()
+}
+
+impl<'e> Members<'e> {
+    fn read(&mut self, entry: &'e Entry) {
+        let (host, node) = (&*entry.host, entry.node());
+        match &entry.message {
+            Message::Booted { .. } | Message::CorosyncStarted | Message::Started => self.start(entry),
+            Message::Stopped => self.leave(host),
+            Message::CorosyncDied => self.lose(host, Loss::CorosyncEnded),
+            Message::ControllerDied => self.lose(host, Loss::DaemonEnded),
+            Message::ToldOfOwnFencing { .. } => {
+                self.set(host, State::Out);
+                let text = format!("{host} was told of its own fencing, and left the cluster again");
+                self.push(What::Note { subject: Some(host.into()), text, is_failure: true });
+            }
+            // a starting node sees itself long before the others do
+            Message::Member(_) if node != host || !entry.is_logged => self.meet(host, node),
+            Message::Follows | Message::Elected if self.state(host) == Some(State::Out) => self.join(host),
+            Message::Gone(_) => self.part(node),
+            Message::PeerGone(_) if self.state(node) == Some(State::Leaving) || self.is_unannounced() || self.is_unclean(node) => self.part(node),
+            Message::Ring { joined, left, .. } => self.ring(joined, left),
+            Message::Quorum(has) if *has || self.state(host).is_none_or(|it| it == State::Member) => self.push(What::Quorum(*has)),
+            // the connection to a remote node has its name
+            Message::Began { key, .. } if key.action == "stop" && self.state(&key.resource) != Some(State::Out) => self.set(&key.resource, State::Leaving),
+            other if other.is_shutdown_request() => self.request_shutdown(node),
+            other => other.unclean().into_iter().for_each(|it| self.lose(it, self.loss(it))),
+        }
+    }
+
+    fn now(&self) -> u64 {
+        self.entries[self.position].time_ms
+    }
+
+    fn around(&self, before: u64, after: u64) -> &'e [Entry] {
+        near(self.entries, self.position, before, after)
+    }
+
+    fn state(&self, node: &str) -> Option<State> {
+        self.states.get(node).map(|it| it.0)
+    }
+
+    fn set(&mut self, node: &str, state: State) {
+        self.states.insert(node.to_owned(), (state, self.now()));
+    }
+
+    fn push(&mut self, what: What) {
+        self.facts.push((self.position, self.entries[self.position].fact(what)));
+    }
+
+    /// After a crash the boot counts already, because the cluster may not start with the host.
+    fn start(&mut self, entry: &'e Entry) {
+        let node = &*entry.host;
+        let Some(run) = self.runs.at(node, entry.time_ms).filter(|it| it.has_start) else { return };
+        let previous = self.runs.before(node, run);
+        let has_crashed = previous.is_some_and(Run::has_crashed);
+        if !has_crashed && entry.message != Message::Started || self.started.insert(node, run.first_ms) == Some(run.first_ms) {
+            return;
+        }
+        if self.state(node) == Some(State::Leaving) && !has_crashed {
+            self.leave(node);
+        }
+        let last_seen_ms = previous.map(|it| {
+            // it answered until another node lost the token
+            let mut silence = between(self.entries, it.last_ms, run.first_ms).iter().filter(|_| has_crashed);
+            let first = silence.find(|it| matches!(it.message, Message::TokenLost { .. } | Message::Gone(_) | Message::CorosyncStarted));
+            first.and_then(last_token).unwrap_or(0).max(it.last_ms)
+        });
+        self.set(node, State::Out);
+        self.push(What::Started(Start {
+            node: node.into(),
+            has_rebooted: run.has_booted.then_some(true),
+            was_clean: previous.and_then(|it| (has_crashed || it.shutdown_ms.is_some()).then_some(!has_crashed)),
+            last_seen_ms,
+            down_ms: run.has_booted.then_some(run.first_ms),
+        }));
+    }
+
+    /// To a node that joins, all others seem to join.
+    fn meet(&mut self, host: &str, node: &str) {
+        if self.state(host) == Some(State::Out) {
+            self.join(host);
+        }
+        let is_new = self.states.get(host).is_some_and(|it| it.0 == State::Out || it.1 + AT_ONCE >= self.now());
+        match self.state(node) {
+            None if is_new => self.set(node, State::Member),
+            None | Some(State::Out) => self.join(node),
+            Some(State::Leaving) if is_new => self.set(node, State::Member),
+            Some(_) => {}
+        }
+    }
+
+    /// A node that is back before its fencing is confirmed is not admitted.
+    fn join(&mut self, node: &str) {
+        let mut later = self.around(0, AT_ONCE / 2).iter().filter(|it| it.is_logged);
+        let is_refused = later.any(|it| matches!(&it.message, Message::Fenced { target, .. } if target == node));
+        if !is_refused {
+            self.set(node, State::Member);
+            self.push(What::Joined { node: node.into() });
+        }
+    }
+
+    fn request_shutdown(&mut self, node: &str) {
+        if self.state(node).is_none_or(|it| it == State::Member) {
+            self.set(node, State::Leaving);
+            self.push(What::ShutdownRequested { node: node.into(), by: String::new() });
+        }
+    }
+
+    fn is_unannounced(&self) -> bool {
+        self.around(AT_ONCE, 0).iter().any(|it| it.message == Message::Unannounced) || token_losses(self.around(CONSENSUS, 0)).next().is_some()
+    }
+
+    fn is_unclean(&self, node: &str) -> bool {
+        self.around(0, 2 * AT_ONCE).iter().any(|it| it.message.unclean() == Some(node))
+    }
+
+    /// Pacemaker also calls a node lost that has shut down.
+    fn part(&mut self, node: &str) {
+        if self.state(node) == Some(State::Out) {
+            return;
+        }
+        let is_announced = self.around(AT_ONCE, AT_ONCE).iter().any(|it| matches!(&it.message, Message::Leaving(it) if it == node));
+        match (is_announced || self.state(node) == Some(State::Leaving)) && !self.is_unannounced() && !self.is_unclean(node) {
+            true => self.leave(node),
+            false => self.lose(node, self.loss(node)),
+        }
+    }
+
+    fn leave(&mut self, node: &str) {
+        if self.state(node) != Some(State::Out) {
+            self.set(node, State::Out);
+            self.push(What::Left { node: node.into() });
+        }
+    }
+
+    fn lose(&mut self, node: &str, how: Loss) {
+        if self.state(node) == Some(State::Out) {
+            return;
+        }
+        let own = self.runs.at(node, self.now()).map(|it| it.last_ms.min(self.now()));
+        let last_seen_ms = match how {
+            Loss::CorosyncEnded | Loss::DaemonEnded => own,
+            Loss::Paused { from_ms, .. } => Some(from_ms),
+            Loss::Down => silent_since(self.around(CONSENSUS, 0)).or(own.filter(|it| it + CONSENSUS >= self.now())),
+            _ => silent_since(self.around(CONSENSUS, 0)),
+        };
+        self.set(node, State::Out);
+        self.push(What::Lost { node: node.into(), last_seen_ms, how });
+    }
+
+    /// What the lost node's own log shows.
+    fn loss(&self, node: &str) -> Loss {
+        let now = self.now();
+        let noticed = token_losses(self.around(CONSENSUS, 0)).last().map_or(now, |it| it.time_ms);
+        let is_down = self.runs.at(node, now).is_some_and(|it| it.has_crashed() && it.last_ms < noticed);
+        let apart = self.sides.pause(node, now).or(self.sides.apart(node, now));
+        apart.unwrap_or(if is_down { Loss::Down } else { Loss::Unknown })
+    }
+
+    /// Corosync's lines have only ids. They count where no line of Pacemaker names the node.
+    fn ring(&mut self, joined: &[String], left: &[String]) {
+        let around = self.around(2 * AT_ONCE, 2 * AT_ONCE);
+        let is_named = around.iter().any(|it| it.message.node().is_some());
+        let has_failed = self.is_unannounced() || around.iter().any(|it| it.message == Message::Unannounced);
+        let name = |id: &String| format!("the node with id {id}");
+        if has_failed && !is_named {
+            left.iter().for_each(|id| self.lose(&name(id), Loss::Unknown));
+        }
+        for node in joined.iter().map(name) {
+            if self.state(&node) == Some(State::Out) {
+                self.join(&node);
+            }
+        }
+    }
+}
