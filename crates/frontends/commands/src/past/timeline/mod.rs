@@ -15,6 +15,8 @@ mod runs;
 mod sides;
 mod skew;
 mod snapshots;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 

@@ -1,0 +1,153 @@
+//! Short logs of known events. Each line is written as `MINUTE:SECOND HOST PROGRAM MESSAGE`.
+
+mod field;
+
+use view::incidents::Incident;
+
+use crate::past::Past;
+use crate::past::report::Report;
+
+fn log(lines: &str) -> String {
+    String::from_iter(lines.lines().map(str::trim).filter(|it| !it.is_empty()).map(|line| {
+        let [time, host, program, text] = Vec::from_iter(line.splitn(4, ' '))[..] else { panic!("{line}") };
+        format!("2024-03-05T10:{time}+00:00 {host} {program}[7]: {text}\n")
+    }))
+}
+
+fn read(files: &[(&str, String)]) -> Past {
+    let folder = tempfile::tempdir().unwrap();
+    files.iter().for_each(|(name, text)| std::fs::write(folder.path().join(name), text).unwrap());
+    Past::of_report(Report::open(folder.path()).unwrap(), None)
+}
+
+fn past(lines: &[&str]) -> Past {
+    read(&[("messages", log(&lines.join("\n")))])
+}
+
+/// Those that are listed without `--all`.
+fn listed(past: &Past) -> Vec<Incident> {
+    past.incidents(&(0..=u64::MAX)).into_iter().filter(|it| it.failure || !it.outages.is_empty()).collect()
+}
+
+fn causes(past: &Past) -> Vec<String> {
+    listed(past).into_iter().map(|it| it.cause).collect()
+}
+
+/// The limits of each outage, in seconds.
+fn downtimes(past: &Past) -> Vec<(u64, Option<u64>)> {
+    listed(past).iter().flat_map(|it| &it.outages).map(|it| (it.at_least_ms / 1000, it.at_most_ms.map(|it| it / 1000))).collect()
+}
+
+const WINNER: &str = "
+    00:00 a crmd State transition S_TRANSITION_ENGINE -> S_IDLE
+    01:03 a corosync [TOTEM ] A processor failed, forming new configuration: token timed out (3000ms), waiting
+    01:07 a corosync [TOTEM ] A new membership (1.9) was formed. Members left: 2
+    01:07 a crmd Node b state is now lost
+    01:08 a pengine * Fence (reboot) b 'peer is no longer part of the cluster'
+    01:08 a pengine * Move web ( b -> a )
+    01:08 a crmd Requesting fencing (reboot) of node b
+    01:15 a crmd Peer b was terminated (reboot) by a on behalf of crmd.7: OK
+    01:20 a crmd Result of start operation for web on a: ok
+    01:20 a crmd State transition S_TRANSITION_ENGINE -> S_IDLE";
+
+const LOSER: &str = "
+    00:00 b crmd Result of start operation for web on b: ok
+    01:07 b crmd Node a state is now lost
+    01:08 b pengine * Fence (reboot) a 'peer is no longer part of the cluster'
+    01:08 b crmd Requesting fencing (reboot) of node a
+    02:00 b kernel Linux version 6.1.0
+    02:10 b pacemakerd Starting Pacemaker 2.1.5";
+
+#[test]
+fn each_side_of_a_fence_race_says_only_what_it_knows() {
+    assert_eq!(causes(&past(&[WINNER])), ["b was lost"]);
+    assert_eq!(causes(&past(&[WINNER, LOSER])), ["the network was split: b was cut off, and kept running"]);
+    let loser = past(&[LOSER]);
+    assert_eq!(causes(&loser), ["b lost contact with the other nodes"]);
+    assert!(!loser.record.gaps.is_empty() && loser.record.gaps.iter().all(|it| it.ask == ["a"]));
+}
+
+#[test]
+fn a_line_in_two_files_counts_once() {
+    let twice = read(&[("messages", log(WINNER)), ("ha-log", log(WINNER) + &log("01:20 a cron done"))]);
+    assert_eq!(twice.record.facts, past(&[WINNER]).record.facts);
+    assert_eq!(downtimes(&twice), [(4, Some(21))]);
+}
+
+#[test]
+fn a_clock_that_is_behind_is_corrected_with_a_warning() {
+    let behind = "
+        00:47 c corosync [TOTEM ] A new membership (1.9) was formed. Members left: 2
+        00:55 c crmd Peer b was terminated (reboot) by a on behalf of crmd.7: OK";
+    let both = past(&[WINNER, behind]);
+    assert_eq!((causes(&both), downtimes(&both)), (vec!["b was lost".to_owned()], vec![(4, Some(21))]));
+    assert!(both.unknown.iter().any(|it| it.contains("that of c was 20 s behind")), "{:?}", both.unknown);
+}
+
+#[test]
+fn a_start_without_a_shutdown_is_a_crash() {
+    let before = "
+        00:00 a crmd Result of start operation for web on a: ok
+        00:01 a crmd State transition S_TRANSITION_ENGINE -> S_IDLE
+        04:00 a cron done";
+    let after = "
+        05:00 a kernel Linux version 6.1.0
+        05:10 a pacemakerd Starting Pacemaker 3.0.0
+        05:30 a pengine Actions: Start web ( a )
+        05:30 a pengine Calculated transition 0
+        05:31 a crmd Result of start operation for web on a: OK";
+    let crash = past(&[before, after]);
+    assert_eq!(causes(&crash), ["a rebooted without a shutdown"]);
+    assert_eq!(downtimes(&crash)[0].1, Some(92));
+    let shutdown = "
+        04:01 a pacemakerd Shutting down Pacemaker
+        04:02 a crmd Result of stop operation for web on a: OK
+        04:03 a pacemakerd Shutdown complete";
+    assert_eq!(causes(&past(&[before, shutdown, after])), ["a requested shutdown"]);
+    let takeover = "05:10 a pacemakerd Starting Pacemaker 3.0.0\n05:10 a pacemakerd Tracking existing pacemaker-based process";
+    assert_eq!(causes(&past(&[before, takeover])), [""; 0]);
+}
+
+const RECOVERY: &str = "
+    00:00 a pengine warning: Processing failed monitor of web on b: not running
+    00:00 a pengine warning: Processing failed start of mail on a: not installed
+    00:00 a pengine * Recover web ( b )
+    00:00 a crmd Initiating stop operation web_stop_0 on b
+    00:05 a crmd Initiating start operation web_start_0 on b
+    00:09 a crmd Transition 3 (Complete=2, Pending=0, Fired=0, Skipped=0, Incomplete=0, Source=x): Complete
+    15:09 a pengine warning: Processing failed monitor of web on b: not running";
+
+#[test]
+fn the_system_log_of_the_dc_shows_a_recovery_elsewhere_and_no_old_failure() {
+    let past = past(&[RECOVERY]);
+    assert_eq!(causes(&past), ["web failed on b (monitor: not running)"]);
+    assert_eq!(downtimes(&past), [(4, None)]);
+    assert!(past.unknown.iter().any(|it| it.starts_with("when mail failed on a")), "{:?}", past.unknown);
+}
+
+#[test]
+fn a_failure_precedes_its_decision_within_one_second() {
+    let own = "00:00 b crmd Result of monitor operation for web on b: Timed Out";
+    assert_eq!(causes(&past(&[own, RECOVERY])), ["web failed on b (monitor: timed out)"]);
+}
+
+#[test]
+fn evidence_has_its_place_and_no_secret() {
+    let cib = "<cib validate-with='pacemaker-3.9' epoch='1' num_updates='0' admin_epoch='0'><configuration><crm_config/><nodes/><resources>\
+        <primitive id='db' class='ocf' provider='a' type='b'><instance_attributes id='i'><nvpair id='p' name='password' value='Tr0ub4dor'/>\
+        </instance_attributes></primitive></resources><constraints/></configuration><status/></cib>";
+    let lines = format!(
+        "00:01 host7 sql(db) INFO: checking
+        00:02 host7 kernel Out of memory: Killed process 9 (sqld)
+        00:03 host7 sql(db) ERROR: login with Tr0ub4dor refused
+        00:03 host7 sql(db) ERROR: {} Tr0ub4dor
+        00:03 host7 other(mail) ERROR: unrelated
+        00:03 host7 lrmd notice: db_monitor_5000:9:stderr [ ocf-exit-reason:no answer ]
+        00:03 host7 crmd Result of monitor operation for db on a: 1 (unknown error)",
+        "x".repeat(393)
+    );
+    let [incident] = &listed(&read(&[("cib.xml", cib.to_owned()), ("messages", log(&lines))]))[..] else { panic!() };
+    assert_eq!(incident.cause, "db failed on a (monitor: no answer)");
+    assert_eq!(Vec::from_iter(incident.quotes.iter().filter_map(|it| it.line)), [2, 3, 4]);
+    assert!(incident.evidence.iter().all(|it| it.contains("messages:") && !it.contains("Tr0")), "{:?}", incident.evidence);
+}
