@@ -11,8 +11,8 @@ const MARK: &str = "==> ";
 /// Two scheduler inputs of a split test cluster, and one log line of each kind.
 const FIRST: &str = include_str!("../corpus/report/split.txt");
 
-/// Numbers, times and separators at their extremes.
-const WORDS: [&str; 12] = [
+/// Numbers, times and separators at their extremes, and the marks of other formats.
+const WORDS: [&str; 19] = [
     "",
     "0",
     "-1",
@@ -25,6 +25,13 @@ const WORDS: [&str; 12] = [
     ":",
     "|",
     "\n",
+    "\0\x1b[",
+    "\n-- Reboot --\n",
+    "\n#==[ Log File ]==#\n# messages\n",
+    "\n__CURSOR=\n__REALTIME_TIMESTAMP=1700000000000000\nMESSAGE=",
+    "\n{\n\"MESSAGE\" : ",
+    "\n1700000000.5 ",
+    "\n> 12月 31 23:59:59 ",
 ];
 
 /// Names and contents.

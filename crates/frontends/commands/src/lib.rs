@@ -10,6 +10,7 @@ pub mod codes;
 pub mod colour;
 pub mod conflicts;
 pub mod copies;
+pub mod corosync_conf;
 pub mod effect;
 pub mod exit;
 pub mod export;

@@ -10,12 +10,14 @@ use xml::Document;
 use crate::{Problem, exit};
 
 /// Where it keeps scheduler inputs and logs, by distribution.
-const RECORDS: [&str; 5] = [
+const RECORDS: [&str; 7] = [
     "/var/lib/pacemaker/pengine",
     "/var/log/pacemaker",
     "/var/log/cluster",
     "/var/log/corosync",
     "/var/log/pacemaker.log",
+    "/var/log/messages",
+    "/var/log/syslog",
 ];
 
 /// For one of its tools.
@@ -29,7 +31,7 @@ pub fn is_running() -> bool {
             .is_ok_and(|it| String::from_utf8_lossy(&it).lines().any(is_listening))
 }
 
-pub fn records() -> [PathBuf; 5] {
+pub fn records() -> [PathBuf; 7] {
     RECORDS.map(PathBuf::from)
 }
 
@@ -76,10 +78,9 @@ fn ask(tool: &str, option: &str) -> Result<String, Problem> {
     }
 }
 
-/// From this host's `corosync.conf`. `None` with a quorum device, whose vote is unknown.
-pub fn votes(cib: &cib::Cib) -> Option<quorum::Votes> {
-    let conf = host::Places::system().read_corosync_conf().ok()?;
-    let settings = Some(host::votes::settings(&conf))
+/// `None` with a quorum device, whose vote is unknown.
+pub fn votes(cib: &cib::Cib, conf: &change::corosync::Section) -> Option<quorum::Votes> {
+    let settings = Some(host::votes::settings(conf))
         .filter(|it| it.device_votes.is_none() && it.unsupported.is_empty())?;
     let members = cib.status.nodes.iter().filter(|it| !it.remote_node && it.member.time(1) > 0);
     let present = Vec::from_iter(members.filter_map(|it| it.uname.as_deref()));

@@ -5,6 +5,7 @@ use std::path::Path;
 use cib::iso8601::Clock;
 use xml::Document;
 
+use crate::corosync_conf::{self, Fitted};
 use crate::files::{parse, read_file};
 use crate::past::report::{self, Report};
 use crate::{Cause, Problem, Session, clock, exit, pacemaker};
@@ -21,6 +22,8 @@ pub struct Source {
     /// Pacemaker has written the CIB.
     is_pacemakers: bool,
     pub kind: Kind,
+    /// Of a report, or of the Pacemaker on this host.
+    pub corosync: Option<Fitted>,
 }
 
 pub enum Kind {
@@ -46,7 +49,7 @@ impl Source {
                 Err(problem) => return Err(problem),
             },
             Some(path) if report::is_report(path) => {
-                let report = open_report(path)?;
+                let report = Report::open(path)?;
                 let missing = || {
                     Problem::new(
                         exit::NO_INPUT,
@@ -72,9 +75,18 @@ impl Source {
         }
         let is_live =
             matches!(&kind, Kind::Session(session) if session.is_live()) || matches!(kind, Kind::Pacemaker);
-        let has_status = is_live || report::has_status(&document) || !assume_online(&mut document);
+        let confs = match &kind {
+            Kind::Report(report) => report.corosync_confs(),
+            Kind::Pacemaker => Vec::from_iter(host::Places::system().read_corosync_conf()),
+            Kind::Session(_) | Kind::File => Vec::new(),
+        };
+        // a node is no leftover while the file of another node lists it
+        let fitting = confs.into_iter().filter_map(|it| corosync_conf::fit(it, &document).ok());
+        let corosync = fitting.min_by_key(|it| it.leftovers.len());
+        let absent = corosync.as_ref().map_or(&[][..], |it| &it.leftovers);
+        let has_status = is_live || report::has_status(&document) || !assume_online(&mut document, absent);
         let is_pacemakers = is_pacemaker || pacemaker::has_written(&document);
-        Ok(Source { document, has_status, now: now.into(), is_pacemaker, is_pacemakers, kind })
+        Ok(Source { document, has_status, now: now.into(), is_pacemaker, is_pacemakers, kind, corosync })
     }
 
     /// Only Systole records the tests of fencing.
@@ -107,8 +119,8 @@ impl Source {
         live: Option<&api::Status>,
     ) -> view::why::Facts {
         let mut facts = crate::health::facts(configuration, cib, live);
-        if matches!(self.kind, Kind::Pacemaker) {
-            facts.quorum = pacemaker::votes(cib);
+        if let Some(corosync) = &self.corosync {
+            facts.quorum = pacemaker::votes(cib, &corosync.conf);
         }
         facts
     }
@@ -119,22 +131,12 @@ impl Source {
     }
 }
 
-/// # Errors
-/// It cannot be read, is damaged, or exceeds a limit.
-pub fn open_report(path: &Path) -> Result<Report, Problem> {
-    Report::open(path).map_err(|error| {
-        let code = if error.kind() == std::io::ErrorKind::InvalidData { exit::DATA } else { exit::NO_INPUT };
-        Problem::new(code, format!("cannot read {}: {error}", path.display()))
-    })
-}
-
-/// Gives the CIB a status with quorum and all nodes online. False if it has no nodes.
-pub fn assume_online(document: &mut Document) -> bool {
+/// Gives the CIB a status with quorum and all nodes but the absent ones online. False if it has no nodes.
+fn assume_online(document: &mut Document, absent: &[String]) -> bool {
     let nodes = document.root_element().child("configuration").and_then(|it| it.child("nodes"));
-    let nodes = nodes
-        .into_iter()
-        .flat_map(|it| it.children_named("node"))
-        .filter(|it| it.attr("type") != Some("remote"));
+    let nodes = nodes.into_iter().flat_map(|it| it.children_named("node")).filter(|it| {
+        it.attr("type") != Some("remote") && !absent.iter().any(|name| it.attr("uname") == Some(name))
+    });
     let nodes = Vec::from_iter(
         nodes.map(|it| ["id", "uname"].map(|name| it.attr(name).unwrap_or_default().to_owned())),
     );

@@ -39,7 +39,7 @@ impl Saved {
                 document.set_attribute(root, "execution-date", &now.now.timestamp().to_string());
                 (Some(Arc::new(Past::of_report(report, None))), "report")
             }
-            Kind::Pacemaker => (Some(Arc::new(Past::beside_pacemaker(&document))), "Pacemaker"),
+            Kind::Pacemaker => (Some(Arc::new(Past::beside_pacemaker(&document, None))), "Pacemaker"),
             Kind::File | Kind::Session(_) => (None, "saved CIB"),
         };
         let events = past.as_ref().map(|it| it.events.clone()).unwrap_or_default();
@@ -60,7 +60,7 @@ impl Saved {
             state.read_at = Instant::now();
         }
         if with_past && !std::mem::replace(&mut state.is_past_current, true) {
-            let past = Past::beside_pacemaker(&state.scene.configuration.document);
+            let past = Past::beside_pacemaker(&state.scene.configuration.document, None);
             (state.scene.events, state.scene.past) = (past.events.clone(), Some(Arc::new(past)));
         }
         Ok(state.scene.clone())

@@ -1,13 +1,11 @@
 //! `systole incidents`: what happened, why, and how long services were down (`docs/operate/incidents.md`).
 
+mod sources;
+
 use std::process::ExitCode;
 
-use client::Client;
 use commands::colour::{self, Colour};
-use commands::past::report::{self, Report};
-use commands::past::{self, Past};
-use commands::source::{Kind, Source, open_report};
-use commands::{Cause, Problem, clock, exit, pacemaker, plain};
+use commands::{Problem, clock, exit, past, plain};
 use view::incidents::{Incident, Outage};
 
 use crate::format::{Format, Saved};
@@ -17,12 +15,12 @@ const EXPLAINED: usize = 50;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole incidents --since '12h ago'     on a node, under Systole or Pacemaker\n  systole incidents report.tar.bz2        from crm_report, crm report or sos report\n  systole incidents /var/lib/pacemaker/pengine\n  systole incidents --json | jq '.incidents[].cause'"
+    after_help = "Examples:\n  systole incidents --since '12h ago'     on a node, under Systole or Pacemaker\n  systole incidents report.tar.bz2        from crm_report, crm report, sos or supportconfig\n  systole incidents node1.log node2.log\n  journalctl | systole incidents -\n  systole incidents --json | jq '.incidents[].cause'"
 )]
 pub struct Arguments {
-    /// The same as --xml-file
-    #[arg(conflicts_with = "xml_file")]
-    source: Option<std::path::PathBuf>,
+    /// Logs, scheduler inputs, reports, folders or archives; - is standard input [default: this cluster]
+    #[arg(value_name = "SOURCE")]
+    sources: Vec<std::path::PathBuf>,
     /// Show only incidents from this time on: 03:10, '2026-12-24 03:10' or '20m ago'
     #[arg(long, value_name = "TIME", value_parser = clock::moment)]
     since: Option<i64>,
@@ -48,7 +46,8 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
     if period.is_empty() {
         return Err(Problem::new(exit::USAGE, "--since is later than --until"));
     }
-    let (past, mut client) = read(arguments.source.as_ref().or(arguments.saved.xml_file.as_ref()))?;
+    let paths = Vec::from_iter(arguments.saved.xml_file.iter().chain(&arguments.sources).map(|it| &**it));
+    let (past, mut client) = sources::read(&paths, &period)?;
     let mut all = past.incidents(&period);
     let count = all.len();
     all.retain(|it| arguments.all || it.failure || !it.outages.is_empty());
@@ -65,7 +64,7 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
         let end = from.map(|_| past.context.end_ms);
         println!(
             "{:#}",
-            serde_json::json!({ "from_ms": from, "to_ms": end, "unknown": past.unknown, "incidents": all })
+            serde_json::json!({ "from_ms": from, "to_ms": end, "unknown": past.unknown, "incidents": all, "sources": past.sources })
         );
         return Ok(());
     }
@@ -89,46 +88,8 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
         }
     }
     past.unknown.iter().for_each(|it| println!("Unknown: {}", plain(it)));
+    sources::print(&past);
     Ok(())
-}
-
-/// With the daemon, if the events are from it.
-fn read(path: Option<&std::path::PathBuf>) -> Result<(Past, Option<Client>), Problem> {
-    let now = jiff::Timestamp::now().as_millisecond().unsigned_abs();
-    if let Some(path) = path {
-        let report = if report::is_report(path) { open_report(path)? } else { Report::of_input(path)? };
-        if report.is_empty() {
-            return Err(Problem::new(
-                exit::NO_INPUT,
-                format!("{} contains no CIB, scheduler input or log", path.display()),
-            ));
-        }
-        return Ok((Past::of_report(report, None), None));
-    }
-    match Source::open(None) {
-        Ok(Source { kind: Kind::Pacemaker, document, .. }) => Ok((Past::beside_pacemaker(&document), None)),
-        Ok(mut source) => {
-            let mut client = Client::connect(Client::default_socket())?;
-            let mut past = Past::of_events(
-                Client::connect(Client::default_socket())?.past_events()?.0,
-                Some(&source.document),
-                now,
-            );
-            past.context.detection_ms = client.status()?.failover.map(|it| it.token_ms + it.consensus_ms);
-            past.context.changes =
-                source.session().map(commands::Session::history).unwrap_or_default().into();
-            Ok((past, Some(client)))
-        }
-        // a fenced host may have come back without its cluster manager
-        Err(problem) if problem.cause == Cause::NotRunning => {
-            let paths = commands::place::node_paths();
-            let files = [paths.state, paths.cib, paths.plans].into_iter().chain(pacemaker::records());
-            let mut past = Past::of_report(Report::of_host(&Vec::from_iter(files)), None);
-            past.unknown.push("what has happened since the cluster stopped on this host".to_owned());
-            if past.events.is_empty() { Err(problem) } else { Ok((past, None)) }
-        }
-        Err(problem) => Err(problem),
-    }
 }
 
 fn moment(time_ms: u64) -> String {

@@ -3,6 +3,7 @@
 mod read;
 #[cfg(test)]
 mod tests;
+mod zstd;
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -14,7 +15,7 @@ use platform::users::Users;
 use tar::{Builder, EntryType, Header};
 
 use crate::text_file::compression::Compression;
-pub use read::{files, is_archive, unpack};
+pub use read::{decompressed, files, for_each_file, is_archive, is_tar, unpack};
 
 /// A `.tar.bz2` of files, given by name and content, that belong to root.
 pub fn bzip2_of(files: &[(&str, &[u8])]) -> io::Result<Vec<u8>> {

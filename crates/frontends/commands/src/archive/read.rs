@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::{self, BufReader, ErrorKind, Read};
+use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Component, Path, PathBuf};
 
@@ -17,6 +17,9 @@ const MAX_ON_DISK: u64 = 16 << 30;
 
 /// Limit of one entry's headers, which are held in memory, in bytes.
 const MAX_HEADERS: u64 = 1 << 20;
+
+/// Limit of the padding after the last entry, which `tar --blocking-factor` sets.
+const MAX_TRAILER: u64 = 256 << 20;
 
 const MAX_ENTRIES: usize = 500_000;
 
@@ -32,6 +35,19 @@ pub fn files(input: impl Read) -> io::Result<BTreeMap<PathBuf, Vec<u8>>> {
         Ok(())
     })?;
     Ok(files)
+}
+
+/// Visits each regular file, with its path and its time in epoch seconds.
+pub fn for_each_file(
+    input: impl Read,
+    visit: &mut dyn FnMut(PathBuf, Option<i64>, &mut dyn Read) -> io::Result<()>,
+) -> io::Result<()> {
+    for_each(input, MAX_ON_DISK, |path, entry| match entry.header().entry_type() {
+        EntryType::Regular | EntryType::GNUSparse => {
+            visit(path, entry.header().mtime().ok().and_then(|it| it.try_into().ok()), entry)
+        }
+        _ => Ok(()),
+    })
 }
 
 /// Extracts into `folder`, without the first `strip` components of each path. Files keep their times and permissions
@@ -66,22 +82,22 @@ pub fn unpack(input: impl Read, folder: &Path, strip: usize) -> io::Result<()> {
 pub fn is_archive(input: impl Read) -> bool {
     let mut header = Vec::new();
     let read = decompressed(input).map(|it| it.take(512).read_to_end(&mut header));
-    matches!(read, Ok(Err(_))) || header.get(257..262) == Some(b"ustar")
+    matches!(read, Ok(Err(_))) || is_tar(&header)
 }
 
-fn decompressed<'a>(mut input: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>> {
+/// The same for bytes that are not compressed.
+pub fn is_tar(head: &[u8]) -> bool {
+    matches!(head.get(257..264), Some(b"ustar\x000" | b"ustar  "))
+}
+
+/// Data that is not compressed is passed on as it is.
+pub fn decompressed<'a>(mut input: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>> {
     let mut mark = Vec::new();
     input.by_ref().take(LONGEST_MARK).read_to_end(&mut mark)?;
-    if mark.is_empty() {
-        return Err(invalid("the archive is empty".to_owned()));
-    }
     let (compression, input) = (Compression::of(&mark), BufReader::new(io::Cursor::new(mark).chain(input)));
     Ok(match compression {
-        // only archives are read in this format
-        Some(Compression::Other("zstd")) => Box::new(
-            ruzstd::decoding::StreamingDecoder::new(input)
-                .map_err(|error| damaged(io::Error::other(error)))?,
-        ),
+        // only archives and reports are read in this format
+        Some(Compression::Other("zstd")) => Box::new(super::zstd::Frames::new(input)),
         Some(compression) => compression.reader(input)?,
         None => Box::new(input),
     })
@@ -92,6 +108,10 @@ fn for_each(
     limit: u64,
     mut visit: impl FnMut(PathBuf, &mut Entry<'_, Metered<'_>>) -> io::Result<()>,
 ) -> io::Result<()> {
+    let mut input = BufReader::new(input);
+    if input.fill_buf().map_err(damaged)?.is_empty() {
+        return Err(invalid("the archive is empty".to_owned()));
+    }
     let (input, allowed) = (decompressed(input)?, Cell::new(MAX_HEADERS));
     let mut archive = Archive::new(Metered { input, allowed: &allowed });
     let mut total = 0_u64;
@@ -111,6 +131,7 @@ fn for_each(
         io::copy(&mut entry, &mut io::sink()).map_err(cut_short)?;
         allowed.set(MAX_HEADERS);
     }
+    allowed.set(MAX_TRAILER);
     // the compression's checksum follows the last entry
     io::copy(&mut archive.into_inner(), &mut io::sink()).map(drop).map_err(damaged)
 }

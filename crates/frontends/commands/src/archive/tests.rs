@@ -85,3 +85,14 @@ fn zstd_is_read() {
     let packed = ruzstd::encoding::compress_to_vec(plain, ruzstd::encoding::CompressionLevel::Fastest);
     assert_eq!(super::files(packed.as_slice()).unwrap()[std::path::Path::new("one")], b"text");
 }
+
+#[test]
+fn all_frames_of_zstd_are_read() {
+    let frame = |text: &str| {
+        ruzstd::encoding::compress_to_vec(text.as_bytes(), ruzstd::encoding::CompressionLevel::Fastest)
+    };
+    let skipped = b"\x50\x2a\x4d\x18\x02\0\0\0xx".to_vec();
+    let packed = [skipped.clone(), frame("one "), skipped, frame("two")].concat();
+    assert_eq!(io::read_to_string(decompressed(&packed[..]).unwrap()).unwrap(), "one two");
+    assert!(io::read_to_string(decompressed(&packed[..packed.len() - 2]).unwrap()).is_err());
+}

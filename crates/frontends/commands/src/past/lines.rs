@@ -6,10 +6,10 @@ use view::incidents::event;
 use super::log;
 
 /// The event of a line, still without its time. Its `node` is the host that wrote the line.
-pub(super) fn read(line: &str) -> Option<Event> {
-    let marks = ["notice:", "warning:", "error:", "crit:", "info:", "[TOTEM ]"];
-    let at = marks.iter().filter_map(|it| Some(line.find(it)? + it.len())).min()?;
-    let (head, message) = (&line[..at], line[at..].trim());
+pub(super) fn read(line: &log::Line<'_>) -> Option<Event> {
+    let head =
+        Some(line.program).filter(|it| *it != "systole" && (line.level.is_some() || *it == "corosync"))?;
+    let message = line.message.trim_start_matches("[TOTEM ] ");
     let (text, extra) = message.rsplit_once(" | ").unwrap_or((message, ""));
     let found = match text.split(' ').next()? {
         "Result" => result(text, extra),
@@ -31,7 +31,7 @@ pub(super) fn read(line: &str) -> Option<Event> {
         }
         _ => None,
     };
-    Some(Event { node: log::host(line)?.to_owned(), ..found? })
+    Some(Event { node: line.host.to_owned(), ..found? })
 }
 
 fn new(what: &str, fields: &[(&str, &str)]) -> Event {

@@ -4,6 +4,7 @@ mod inputs;
 mod lines;
 pub mod log;
 pub mod report;
+mod stored;
 #[cfg(test)]
 mod tests;
 mod timeline;
@@ -18,6 +19,7 @@ use view::incidents::{self, Context, Fields, Incident, Kind, UNKNOWN, decisions}
 use xml::Document;
 
 use self::report::{Input, Report};
+pub use self::stored::{records, stored_events};
 use crate::clock;
 
 /// The most by which the time of a plan and that of its saved input differ, in seconds.
@@ -31,8 +33,8 @@ pub struct Past {
     /// What the source does not show.
     pub unknown: Vec<String>,
     inputs: Vec<Input>,
-    /// Keeps the files of the inputs.
-    _report: Option<Report>,
+    /// The files that were read.
+    pub sources: Vec<report::Summary>,
 }
 
 impl Past {
@@ -56,19 +58,15 @@ impl Past {
             }
             None => timeline::reconstruct(&report, cib),
         };
-        for path in report.files(|name| name == "report.summary") {
-            log::for_each_line(path, |line| {
-                past.unknown.extend(
-                    line.strip_prefix("Note: no data from node ").map(|it| format!("the record of {it}")),
-                )
-            });
-        }
-        Past { _report: Some(report), ..past }
+        past.sources = report.summaries();
+        past.unknown.extend(report.doubts());
+        past
     }
 
-    /// From the files of this host, and the CIB of the Pacemaker that runs here.
-    pub fn beside_pacemaker(cib: &Document) -> Past {
-        let mut past = Past::of_report(Report::of_host(&crate::pacemaker::records()), Some(cib));
+    /// From the files and the journal of this host, and the CIB of the Pacemaker that runs here.
+    pub fn beside_pacemaker(cib: &Document, since_ms: Option<u64>) -> Past {
+        let mut past =
+            Past::of_report(Report::of_host(&crate::pacemaker::records()).with_journal(since_ms), Some(cib));
         past.unknown
             .push("what only other nodes have recorded. A report of crm_report has all nodes".to_owned());
         past
@@ -139,21 +137,9 @@ pub fn explain(
     }
 }
 
-/// The events in a daemon's state directory, oldest first. Damaged lines are skipped.
-pub fn stored_events(state: &std::path::Path) -> Vec<Event> {
-    let mut events: Vec<Event> = Vec::new();
-    for name in ["events.1.jsonl", "events.jsonl"] {
-        log::for_each_line(&state.join(name), |line| events.extend(serde_json::from_str(line).ok()));
-    }
-    events.sort_by_key(|it| it.time_ms);
-    events
-}
-
 /// Each node records the whole cluster, so the longest record counts. The others show who ran on without quorum.
 pub fn own_events(report: &Report) -> Vec<Event> {
-    let mut records = Vec::from_iter(
-        report.files(|name| name == "events.jsonl").filter_map(|it| it.parent()).map(stored_events),
-    );
+    let mut records = records(report);
     let is_alone =
         |it: &Event| it.what() == "view" && it.field("quorate") == "false" && !it.field("lost").is_empty();
     let is_shared = |it: &&Event| it.severity > Severity::Debug && it.kind != "daemon";
@@ -174,9 +160,8 @@ pub fn own_events(report: &Report) -> Vec<Event> {
             events.push(other);
         }
     }
-    let changes = report
-        .files(|name| name == "changes.json")
-        .filter_map(|it| serde_json::from_str(&crate::text_file::read(it).ok()?).ok());
+    let changes =
+        report.files(report::Kind::Changes).filter_map(|it| serde_json::from_slice(&it.bytes().ok()?).ok());
     let changes: BTreeMap<String, Vec<String>> = changes.flat_map(|it: BTreeMap<_, _>| it).collect();
     for event in events.iter_mut().filter(|it| it.what() == "cib_changed") {
         event

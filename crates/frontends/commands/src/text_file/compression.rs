@@ -14,11 +14,12 @@ pub enum Compression {
     Other(&'static str),
 }
 
-const MARKS: [(&[u8], Compression); 8] = [
+const MARKS: [(&[u8], Compression); 9] = [
     (b"BZh", Compression::Bzip2),
     (b"\x1f\x8b", Compression::Gzip),
     (b"\xfd7zXZ\0", Compression::Xz),
     (b"\x28\xb5\x2f\xfd", Compression::Other("zstd")),
+    (b"\x50\x2a\x4d\x18", Compression::Other("zstd")),
     (b"\x04\x22\x4d\x18", Compression::Other("lz4")),
     (b"\x1f\x9d", Compression::Other("compress")),
     (b"PK\x03\x04", Compression::Other("zip")),

@@ -254,7 +254,7 @@ fn transition(shell: &mut Shell, given: &Given<'_>) -> Done {
         "save" => {
             let name = words.get(1).copied().unwrap_or(&input.name);
             super::cib::write_shadow(name, &input.read().map_err(Trouble::new)?)?;
-            shell.say.info(format!("transition {} saved to shadow {name}", input.path.display()));
+            shell.say.info(format!("transition {} saved to shadow {name}", input.file.path().display()));
         }
         "log" => lines(&during).map_err(Trouble::new)?.iter().for_each(|line| println!("{}", line.text)),
         "tags" => {
@@ -283,7 +283,8 @@ fn transition(shell: &mut Shell, given: &Given<'_>) -> Done {
 }
 
 fn simulated(input: &Input, options: &[&str]) -> Done {
-    ended(own::run("crm_simulate", &[&["-S", "-x", &input.path.to_string_lossy()], options].concat()))
+    let copy = Scratch::of(&input.read().map_err(Trouble::new)?)?;
+    ended(own::run("crm_simulate", &[&["-S", "-x", copy.path()], options].concat()))
 }
 
 fn document(shell: &Shell, word: &str) -> Result<Document, Trouble> {

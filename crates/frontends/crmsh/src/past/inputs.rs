@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use commands::past::report::Report;
+use commands::past::report::{File, Kind, Report};
 use xml::{Document, NodeId};
 
 use super::{Input, Past};
@@ -84,7 +84,7 @@ pub fn find(past: &Past, word: &str) -> Result<Input, String> {
     }
     let is_meant = |input: &&Input| {
         let number = input.name.rsplit('-').next();
-        input.name == word || number == Some(word) || input.path.as_os_str() == word
+        input.name == word || number == Some(word) || input.file.path().as_os_str() == word
     };
     let file = Path::new(word);
     match all.iter().rev().find(is_meant) {
@@ -92,7 +92,7 @@ pub fn find(past: &Past, word: &str) -> Result<Input, String> {
         None if file.is_file() => Ok(Input {
             time: 0,
             name: file.file_stem().unwrap_or_default().to_string_lossy().into_owned(),
-            path: file.to_owned(),
+            file: File::on_disk(file, Kind::Input),
         }),
         None => Err(format!("there is no scheduler input '{word}'; 'history transitions' lists them")),
     }

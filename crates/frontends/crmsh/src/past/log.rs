@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::process::Command;
 
 use cib::iso8601::Surroundings;
-use commands::past::log::{self, time};
-use commands::past::report::Report;
+use commands::past::log::time;
+use commands::past::report::{Kind, Report};
 
 use super::Past;
 
@@ -51,9 +51,10 @@ fn of_journal(past: &Past) -> Result<String, String> {
 /// A report has the nodes' logs, and often a merged one: a line counts as often as one file has it.
 fn of_report(report: &Report) -> String {
     let (mut text, mut most) = (String::new(), BTreeMap::<String, usize>::new());
-    for path in log::files(report) {
+    for file in report.files(Kind::Log) {
         let mut counts = BTreeMap::<String, usize>::new();
-        log::for_each_line(path, |line| {
+        // a damaged log counts as far as it can be read
+        let _ = file.for_each_line(None, |_, line| {
             let (count, known) =
                 (counts.entry(line.to_owned()).or_default(), most.entry(line.to_owned()).or_default());
             *count += 1;

@@ -39,10 +39,12 @@ impl Past {
         if path.is_some_and(|it| !it.exists()) {
             return Err(format!("source {source} doesn't exist"));
         }
-        self.report = path
-            .map(Report::open)
-            .transpose()
-            .map_err(|error| format!("{source} cannot be unpacked: {error}"))?;
+        let report = path.map(Report::open).transpose().map_err(|problem| problem.message)?;
+        if let Some(why) = report.as_ref().filter(|_| !Path::new(source).is_dir()).and_then(Report::why_empty)
+        {
+            return Err(why);
+        }
+        self.report = report;
         self.path = path.map(|_| source.to_owned());
         self.written = self.report.as_ref().and_then(commands::past::log::written);
         Ok(())
@@ -50,21 +52,22 @@ impl Past {
 
     /// A path for other programs. An input of an archive is copied to the user's cache.
     pub fn lasting_path(&self, input: &Input) -> std::io::Result<std::path::PathBuf> {
-        let unpacked = self.report.as_ref().filter(|it| it.unpacked.is_some());
-        let Some(inside) = unpacked.and_then(|it| input.path.strip_prefix(&it.folder).ok()) else {
-            return Ok(input.path.clone());
-        };
+        if input.file.is_on_disk() {
+            return Ok(input.file.path().to_owned());
+        }
+        let inside =
+            input.file.path().components().filter(|it| matches!(it, std::path::Component::Normal(_)));
         let home = std::env::var_os("HOME").map(|it| Path::new(&it).join(".cache"));
         let cache = std::env::var_os("XDG_CACHE_HOME")
             .map(Into::into)
             .or(home)
             .ok_or_else(|| std::io::Error::other("HOME is not set"))?;
-        let copy = cache.join("systole/history").join(inside);
+        let copy = cache.join("systole/history").join(std::path::PathBuf::from_iter(inside));
         let mut folder = std::fs::DirBuilder::new();
         std::os::unix::fs::DirBuilderExt::mode(&mut folder, 0o700)
             .recursive(true)
             .create(copy.parent().unwrap_or(&cache))?;
-        std::fs::write(&copy, std::fs::read(&input.path)?).map(|()| copy)
+        std::io::copy(&mut input.file.raw()?.0, &mut std::fs::File::create(&copy)?).map(|_| copy)
     }
 
     /// The present, in the zone that is used.

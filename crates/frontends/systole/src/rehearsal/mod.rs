@@ -4,7 +4,6 @@ mod corosync;
 mod parallel;
 pub mod report;
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use commands::source::Source;
@@ -17,7 +16,7 @@ pub use parallel::try_all;
 // what the configuration does not say about the hosts
 #[derive(Debug, clap::Args)]
 pub struct Hosts {
-    /// The cluster's timeouts and quorum settings [default: this host's file, if it has the same nodes]
+    /// The cluster's timeouts and quorum settings [default: the report's file, or this host's if it has the same nodes]
     #[arg(long, value_name = "FILE")]
     corosync_conf: Option<PathBuf>,
     /// Corosync's token, which determines how soon a lost host is noticed [default: from corosync.conf]
@@ -36,12 +35,22 @@ impl Hosts {
 
 /// The text of a file, a report's latest CIB, or the running cluster's.
 pub fn read(file: Option<&Path>) -> Result<String, Problem> {
-    read_with_doubts(file).map(|(text, _)| text)
+    read_source(file).map(|(text, _)| text)
 }
 
-/// The same, and what holds up the recovery of services in the running cluster. A CIB does not show a missing proof, so the
-/// simulated cluster has none.
-pub fn read_with_doubts(file: Option<&Path>) -> Result<(String, Vec<String>), Problem> {
+/// What a source shows besides its CIB.
+#[derive(Default)]
+pub struct Known {
+    /// What holds up the recovery of services in the running cluster. A CIB does not show a missing proof, so the simulated
+    /// cluster has none.
+    doubts: Vec<String>,
+    /// Of a report.
+    corosync: Option<change::corosync::Section>,
+    is_live: bool,
+}
+
+/// As [`read`], with what else is known.
+pub fn read_source(file: Option<&Path>) -> Result<(String, Known), Problem> {
     let Some(path) = file.filter(|it| !commands::past::report::is_report(it)) else {
         let mut source = Source::open(file)?;
         let status = source.session().and_then(|session| session.client().ok()?.status().ok());
@@ -53,10 +62,11 @@ pub fn read_with_doubts(file: Option<&Path>) -> Result<(String, Vec<String>), Pr
                 "This cluster runs Pacemaker: nothing that only Systole has is assumed. Its own delays may add a few seconds."
             );
         }
-        return Ok((configuration.document.to_string(), doubts));
+        let corosync = file.and(source.corosync).map(|it| it.conf);
+        return Ok((configuration.document.to_string(), Known { doubts, corosync, is_live: file.is_none() }));
     };
     text_file::read(path)
-        .map(|text| (text, Vec::new()))
+        .map(|text| (text, Known::default()))
         .map_err(|error| Problem::new(exit::NO_INPUT, format!("cannot read {}: {error}", path.display())))
 }
 
@@ -71,18 +81,25 @@ fn doubt(wait: &api::Wait) -> Option<String> {
     })
 }
 
-/// The cluster of a CIB in its present state. `doubts`: those of [`read_with_doubts`].
-pub fn begin(cib: &str, doubts: &[String], hosts: &Hosts) -> Result<(Rehearsal, Start), Problem> {
+/// The cluster of a CIB in its present state.
+pub fn begin(cib: &str, known: &Known, hosts: &Hosts) -> Result<(Rehearsal, Start), Problem> {
     let invalid = |why| Problem::new(exit::DATA, why);
     let progress = commands::progress::Progress::default();
     progress.show("Loading the current state");
-    let nodes = BTreeSet::from_iter(cluster_nodes(cib).map_err(invalid)?);
-    let conf = corosync::read(hosts.corosync_conf.as_deref(), &nodes, cib)?;
-    let (token, noticed_after) = corosync::timeouts(conf.as_ref(), nodes.len(), hosts.token);
+    let nodes = cluster_nodes(cib).map_err(invalid)?;
+    let mut document = xml::Document::parse(cib).map_err(|error| invalid(error.to_string()))?;
+    let fitted = corosync::read(hosts.corosync_conf.as_deref(), known, &document)?;
+    let (conf, leftovers) = fitted.map(|it| (Some(it.conf), it.leftovers)).unwrap_or_default();
+    commands::corosync_conf::remove_nodes(&mut document, &leftovers);
+    let voters = nodes.iter().filter(|it| !leftovers.contains(it)).count();
+    let (token, noticed_after) = corosync::timeouts(conf.as_ref(), voters, hosts.token);
     let quorum = conf.as_ref().map(host::votes::settings);
     let conditions = Conditions { now: clock::now(), noticed_after, fence_time: hosts.fence_time, quorum };
-    let (cluster, mut start) = Rehearsal::begin(cib, conditions).map_err(invalid)?;
-    start.doubts.extend_from_slice(doubts);
+    let (cluster, mut start) = Rehearsal::begin(&document.to_string(), conditions).map_err(invalid)?;
+    start.doubts.extend_from_slice(&known.doubts);
+    start.assumptions.extend(leftovers.iter().map(|node| {
+        format!("{node} is a leftover, and is left out: the CIB has it, but corosync.conf does not (see 'systole doctor')")
+    }));
     start.assumptions.push(format!(
         "Corosync's token is {token} ms: a lost host is noticed after {}",
         duration(noticed_after)

@@ -37,7 +37,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 }
 
 fn simulate(arguments: &Arguments) -> Result<ExitCode, Problem> {
-    let (text, doubts) = crate::rehearsal::read_with_doubts(arguments.file.as_deref())?;
+    let (text, known) = crate::rehearsal::read_source(arguments.file.as_deref())?;
     let is_cib = text.trim_start_matches('\u{feff}').trim_start().starts_with('<');
     let misused = |text: &str| Err(Problem::new(exit::USAGE, text));
     match arguments.file.as_deref().filter(|_| !is_cib) {
@@ -48,7 +48,7 @@ fn simulate(arguments: &Arguments) -> Result<ExitCode, Problem> {
         None if arguments.record || arguments.check => {
             misused("--record and --check need a scenario, but this is a CIB")
         }
-        None => storms::run(&text, &doubts, &arguments.storms),
+        None => storms::run(&text, &known, &arguments.storms),
     }
 }
 

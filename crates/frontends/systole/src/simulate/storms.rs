@@ -63,8 +63,8 @@ impl Storm {
     }
 }
 
-pub fn run(cib: &str, doubts: &[String], options: &Options) -> Result<ExitCode, Problem> {
-    let (begun, start) = rehearsal::begin(cib, doubts, &options.hosts)?;
+pub fn run(cib: &str, known: &rehearsal::Known, options: &Options) -> Result<ExitCode, Problem> {
+    let (begun, start) = rehearsal::begin(cib, known, &options.hosts)?;
     let storms = match options.seed {
         Some(seed) => vec![play(&begun, seed, options.minimise)],
         None => play_many(&begun, options),

@@ -63,10 +63,9 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 }
 
 fn survive(arguments: &Arguments) -> Result<Verdict, Problem> {
-    let (cib, doubts) =
-        rehearsal::read_with_doubts(arguments.file.as_deref().or(arguments.xml_file.as_deref()))?;
+    let (cib, known) = rehearsal::read_source(arguments.file.as_deref().or(arguments.xml_file.as_deref()))?;
     let Some(path) = &arguments.against else {
-        let found = assess(&cib, &doubts, arguments)?;
+        let found = assess(&cib, &known, arguments)?;
         if arguments.format.is_json() {
             println!("{:#}", found.json())
         } else {
@@ -75,10 +74,10 @@ fn survive(arguments: &Arguments) -> Result<Verdict, Problem> {
         return Ok(found.verdict());
     };
     let other = rehearsal::read(Some(path))?;
-    let before = assess(&cib, &doubts, arguments)?;
+    let before = assess(&cib, &known, arguments)?;
     let after = with_status_of(&cib, &other)
         .map_err(|why| Problem::new(exit::DATA, why))
-        .and_then(|other| assess(&other, &doubts, arguments))
+        .and_then(|other| assess(&other, &known, arguments))
         .map_err(|problem| problem.context(path.display()))?;
     let changes = against::Changes::between(&before, &after);
     if arguments.format.is_json() {
@@ -89,8 +88,8 @@ fn survive(arguments: &Arguments) -> Result<Verdict, Problem> {
     Ok(changes.verdict())
 }
 
-fn assess(cib: &str, doubts: &[String], arguments: &Arguments) -> Result<Assessment, Problem> {
-    let (begun, start) = rehearsal::begin(cib, doubts, &arguments.hosts)?;
+fn assess(cib: &str, known: &rehearsal::Known, arguments: &Arguments) -> Result<Assessment, Problem> {
+    let (begun, start) = rehearsal::begin(cib, known, &arguments.hosts)?;
     let (all, pairs) = (begun.failures(), arguments.failures > 1);
     let batches =
         if begun.is_large() && !pairs { begun.batches() } else { all.chunks(1).map(Vec::from).collect() };

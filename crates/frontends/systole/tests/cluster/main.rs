@@ -24,6 +24,7 @@ mod remote_cib;
 mod replay;
 mod restore;
 mod secrets;
+mod sources;
 mod ssh;
 mod waits;
 mod writes;

@@ -1,17 +1,15 @@
 //! Puts log lines, scheduler inputs and recorded operations on one clock, each event once.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use api::Event;
-use cib::iso8601::DateTime;
 use view::incidents::Fields;
 
 use super::Moment;
 use super::sides::Aside;
 use crate::clock;
 use crate::past::inputs::{Rank, Snapshot};
-use crate::past::report::{Report, modified};
+use crate::past::report::Report;
 use crate::past::{lines, log};
 
 /// Two records of one event are at most so many milliseconds apart.
@@ -31,75 +29,53 @@ pub(super) fn logs(
     reference: Option<i64>,
     unknown: &mut Vec<String>,
 ) -> Vec<Event> {
-    let (progress, mut seen) = (crate::progress::Progress::default(), BTreeMap::new());
-    let (mut count, mut dropped_until) = (0_u64.., None);
-    for path in log::files(report) {
-        progress.show(&format!("Reading {}", crate::past::report::name(path)));
-        let near = DateTime::from_timestamp(reference.unwrap_or_else(|| modified(path)), 0);
-        log::for_each_line(path, |line| {
-            let Some((event, stamp)) = lines::read(line).and_then(|it| Some((it, log::stamp(line, near)?)))
-            else {
-                return;
-            };
-            let (key, order) = (
-                BuildHasherDefault::<DefaultHasher>::new().hash_one((
-                    &event.node,
-                    &event.fields,
-                    &event.message,
-                )),
-                count.next(),
-            );
-            seen.entry((stamp.time_ms, stamp.is_zoned, key))
-                .or_insert((order, Event { time_ms: stamp.time_ms, ..event }));
-            if seen.len() > MAX_LINES {
-                dropped_until = seen.pop_first().map(|it| it.0.0).max(dropped_until);
-            }
-        });
-    }
+    let (mut seen, mut count, mut dropped_until) = (BTreeMap::new(), 0_u64.., None);
+    let mut clocks = log::read(report, reference, |line| {
+        let Some(event) = lines::read(line) else { return false };
+        seen.insert((line.stamp, count.next()), event);
+        if seen.len() > MAX_LINES {
+            dropped_until = seen.pop_first().map(|it| it.0.0).max(dropped_until);
+        }
+        true
+    });
+    clocks.calibrate(anchors(seen.iter().map(|(key, event)| (key.0, event)), snapshots, operations));
     unknown.extend(dropped_until.map(|it| {
-        format!("what the logs say up to {}: only their newest {MAX_LINES} events are read", clock::day(it))
+        format!(
+            "what the logs say up to {}: only their newest {MAX_LINES} events are read",
+            clock::day(clocks.time_ms(it))
+        )
     }));
-    let mut all =
-        Vec::from_iter(seen.into_iter().map(|((_, is_zoned, _), (order, event))| (order, is_zoned, event)));
-    let zones = zones(all.iter().filter(|it| !it.1).map(|it| &it.2), snapshots, operations);
-    let mut is_guessed = false;
-    for (_, _, event) in all.iter_mut().filter(|it| !it.1) {
-        let known = zones.get(&event.node).or(zones.values().next()).copied();
-        is_guessed |= known.is_none();
-        let offset =
-            known.unwrap_or_else(|| clock::LOCAL.at((event.time_ms / 1000).cast_signed()).offset.into());
-        event.time_ms = event.time_ms.saturating_add_signed(-offset * 1000);
-    }
-    unknown.extend(is_guessed.then(|| "the time zone of the logs: it is taken to be this host's".to_owned()));
-    all.sort_by_key(|(order, _, event)| (event.time_ms, *order));
-    all.into_iter().map(|it| it.2).collect()
+    unknown.extend(clocks.unknown());
+    let mut all = Vec::from_iter(
+        seen.into_iter().map(|(key, event)| Event { time_ms: clocks.time_ms(key.0), ..event }),
+    );
+    all.sort_by_key(|it| it.time_ms);
+    let mut known = BTreeSet::new();
+    all.retain(|it| known.insert((it.time_ms, it.node.clone(), it.fields.clone(), it.message.clone())));
+    all
 }
 
-/// Each host's offset from UTC, in seconds: what the most lines agree on that name an input or a recorded operation.
-fn zones<'e>(
-    lines: impl Iterator<Item = &'e Event>,
+/// The possible times of the lines that name an input or a recorded operation.
+fn anchors<'e>(
+    lines: impl Iterator<Item = (log::Stamp, &'e Event)>,
     snapshots: &[Snapshot],
     operations: &[(Rank, Event)],
-) -> BTreeMap<String, i64> {
+) -> Vec<(log::Stamp, i64)> {
     let call =
         |it: &Event| (!it.field("call").is_empty()).then(|| format!("{} {}", identity(it), it.field("call")));
     let saved = snapshots.iter().filter_map(|it| Some((it.input.as_ref()?.name.clone(), it.rank.0)));
     let done = operations.iter().filter_map(|(_, it)| Some((call(it)?, (it.time_ms / 1000).cast_signed())));
-    let (known, mut votes) = (BTreeSet::from_iter(saved.chain(done)), BTreeMap::<_, usize>::new());
-    for line in lines {
+    let (known, mut votes) = (BTreeSet::from_iter(saved.chain(done)), Vec::new());
+    for (stamp, line) in lines {
         let Some(key) =
             call(line).or_else(|| (line.what() == "plan_saved").then(|| input_name(line).to_owned()))
         else {
             continue;
         };
         let times = known.range((key.clone(), i64::MIN)..=(key, i64::MAX)).take(20);
-        for offset in times.filter_map(|(_, time)| log::zone((line.time_ms / 1000).cast_signed() - time)) {
-            *votes.entry((&line.node, offset)).or_default() += 1;
-        }
+        votes.extend(times.map(|it| (stamp, it.1)));
     }
-    let mut votes = Vec::from_iter(votes);
-    votes.sort_by_key(|it| it.1);
-    votes.into_iter().map(|((host, offset), _)| (host.clone(), offset)).collect()
+    votes
 }
 
 fn input_name(line: &Event) -> &str {

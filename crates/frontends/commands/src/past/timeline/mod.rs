@@ -61,7 +61,7 @@ pub(super) fn reconstruct(report: &Report, last: Option<(&Document, i64)>) -> Pa
         context,
         unknown,
         inputs,
-        _report: None,
+        ..Past::default()
     }
 }
 

@@ -1,0 +1,60 @@
+//! The read-only commands on logs and reports, without a cluster.
+
+use crate::changes::says;
+use crate::host::{Answer, Tools, answer};
+
+const LOG: &str = "Mar 12 03:10:01 a pacemaker-controld[1]: notice: Node b state is now lost
+Mar 12 03:10:09 a pacemaker-controld[1]: notice: Peer b was terminated (reboot) by a on behalf of pacemaker-controld.1: OK
+";
+
+fn run(tools: &Tools, line: &str) -> Answer {
+    answer(tools.command(&line.replace("systole ", concat!(env!("CARGO_BIN_EXE_systole"), " "))))
+}
+
+#[test]
+fn a_log_is_read_from_a_file_or_a_pipe() {
+    let tools = Tools::new();
+    tools.write("text", LOG);
+    for line in ["systole incidents text", "systole incidents <text", "tar -cz text | systole incidents -"] {
+        let answer = run(&tools, line);
+        says(&answer, 0, "b was lost");
+        says(&answer, 0, "1 log (2 of 2 lines understood, 2 used)");
+    }
+    says(&run(&tools, "cut -c 17- text | systole incidents -"), 65, "no date and time");
+    says(&run(&tools, "systole incidents text missing"), 66, "cannot read missing");
+    says(&run(&tools, "TMPDIR=missing systole incidents - <text"), 66, "Set TMPDIR");
+}
+
+#[test]
+fn a_killed_command_leaves_no_file() {
+    let tools = Tools::new();
+    tools.write("text", &LOG.repeat(20_000));
+    // when `head` has ended, most of the archive has been read
+    let script = "mkdir temporary; mkfifo pipe; tar -cf archive text; TMPDIR=temporary systole incidents pipe & \
+        exec 3>pipe; head -c 3000000 archive >&3; ls -l /proc/$!/fd; kill -9 $!; wait; rmdir temporary";
+    says(&run(&tools, script), 0, "/temporary/");
+}
+
+#[test]
+fn a_reports_corosync_conf_gives_the_token_and_shows_a_leftover_node() {
+    let tools = Tools::new();
+    let nodes = [1, 2, 3].map(|id| format!("node {{\nname: n{id}\nnodeid: {id}\n}}\n")).concat();
+    tools.write("corosync.conf", &format!("totem {{\ntoken: 5000\n}}\nnodelist {{\n{nodes}}}\n"));
+    tools.write(
+        "text",
+        "node 1: n1\nnode 2: n2\nnode 3: n3\nnode 9: old\nprimitive pdu stonith:fence_x params pcmk_host_list=n1,n2,n3\n\
+         primitive web ocf:pacemaker:Dummy op monitor interval=10\n",
+    );
+    let prepare = "mkdir report; mv corosync.conf report; cibadmin --empty >new.xml && CIB_file=new.xml systole apply text --force && \
+        crm_simulate -x new.xml -S -q true -u n1 -u n2 -u n3 -d old -O report/cib.xml";
+    says(&run(&tools, prepare), 0, "");
+    for source in ["report", "report/cib.xml --corosync-conf report/corosync.conf"] {
+        let out = run(&tools, &format!("systole survive -x {source}")).out;
+        assert!(
+            out.contains("token is 5000 ms")
+                && out.contains("old is a leftover")
+                && !out.contains("STAYS DOWN"),
+            "{out}"
+        );
+    }
+}
