@@ -27,3 +27,16 @@ fn a_node_that_cannot_be_fenced_is_a_wait_everywhere_until_it_is_confirmed() {
     wait("the end of the wait", || counts(0));
     wait("the start", || run(&host, "crm_resource -W -r A").out.contains("running on: node1").then_some(()));
 }
+
+#[test]
+fn a_restart_does_not_wait_for_an_unmanaged_member() {
+    let host = Host::start(&CONFIGURATION.replace("stop-all-resources", "symmetric-cluster"));
+    says(&run(&host, "pcs resource group add G A --wait && pcs resource meta A is-managed=false"), 0, "");
+    for id in ["A", "G"] {
+        says(
+            &run(&host, &format!("pcs resource restart {id}")),
+            1,
+            "Unmanaged resources cannot be restarted",
+        );
+    }
+}

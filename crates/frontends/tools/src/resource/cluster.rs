@@ -151,13 +151,13 @@ pub fn restart(call: &mut Call<'_>, out: &mut Output) -> Result<u8, Problem> {
         out.error(format!("{asked} is not running {place} and so cannot be restarted"));
         return Err(Problem::new(105, ""));
     }
+    let is_clone =
+        call.element(&resource).is_some_and(|it| matches!(it.name(), "clone" | "master" | "bundle"));
     let managed = super::find(call.status(), &resource).is_none_or(|it| it.common().managed);
-    if !managed {
+    if !managed || !(is_clone && node.is_some()) && has_unmanaged_part(call, asked) {
         out.error("Unmanaged resources cannot be restarted.");
         return Err(Problem::new(107, ""));
     }
-    let is_clone =
-        call.element(&resource).is_some_and(|it| matches!(it.name(), "clone" | "master" | "bundle"));
     let stop = match &node {
         Some(node) if is_clone => Stop::Ban { resource: resource.clone(), node: node.clone() },
         _ => Stop::Role { resource: asked.to_owned() },
@@ -194,6 +194,19 @@ pub fn restart(call: &mut Call<'_>, out: &mut Output) -> Result<u8, Problem> {
         TIMED_OUT,
         format!("Could not complete restart of {asked}, 1 resources remaining\n * {asked}"),
     ))
+}
+
+/// A managed group or clone may have an active member that the cluster will not stop.
+fn has_unmanaged_part(call: &Call<'_>, id: &str) -> bool {
+    let is_part = |part: &str| {
+        part == id
+            || call.element(id).is_some_and(|it| it.descendants().any(|it| it.attr("id") == Some(part)))
+    };
+    let unmanaged =
+        view::status::monitor::primitives(call.status()).into_iter().filter(|it| !it.common.managed);
+    unmanaged
+        .map(|it| cib::base_name(&it.common.id))
+        .any(|it| is_part(it) && !call.outlook.active_on(it).is_empty())
 }
 
 fn wait_for(
