@@ -20,11 +20,14 @@ pub enum Check {
     WrongLength,
     InventedOutage,
     WrongCause,
+    MissingFencing,
+    UnequalAnswers,
+    UnknownCauses,
 }
 
 impl Check {
     /// Each with its name in reports and in the lists of known faults.
-    pub const ALL: [(Check, &str); 15] = [
+    pub const ALL: [(Check, &str); 18] = [
         (Check::SecondCopy, "second-copy"),
         (Check::LostWrite, "lost-write"),
         (Check::NeedlessFencing, "needless-fencing"),
@@ -40,6 +43,9 @@ impl Check {
         (Check::WrongLength, "wrong-length"),
         (Check::InventedOutage, "invented-outage"),
         (Check::WrongCause, "wrong-cause"),
+        (Check::MissingFencing, "missing-fencing"),
+        (Check::UnequalAnswers, "unequal-answers"),
+        (Check::UnknownCauses, "unknown-causes"),
     ];
 
     #[must_use]
@@ -67,6 +73,9 @@ pub struct Grades {
     pub judged: BTreeMap<Check, usize>,
     /// Statements that say "unknown". They are not wrong.
     pub unknown: usize,
+    /// The outages that were listed from the records of all nodes, and those of them with an unknown cause.
+    pub outages: usize,
+    pub unexplained: usize,
 }
 
 impl Grades {
@@ -80,6 +89,8 @@ impl Grades {
         self.findings.extend(other.findings);
         other.judged.into_iter().for_each(|(check, count)| *self.judged.entry(check).or_default() += count);
         self.unknown += other.unknown;
+        self.outages += other.outages;
+        self.unexplained += other.unexplained;
     }
 
     /// A table of the checks that had something to judge.
@@ -91,8 +102,8 @@ impl Grades {
         };
         let rows = String::from_iter(self.judged.iter().map(row));
         format!(
-            "{:<17}{:>8}{:>8}\n{rows}{} statements said \"unknown\"",
-            "check", "judged", "wrong", self.unknown
+            "{:<17}{:>8}{:>8}\n{rows}{} statements said \"unknown\"; {} of {} outages have an unknown cause",
+            "check", "judged", "wrong", self.unknown, self.unexplained, self.outages
         )
     }
 }

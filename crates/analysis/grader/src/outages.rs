@@ -12,11 +12,28 @@ struct Stated<'v> {
     least: u64,
     /// `None` if the statement gives no upper limit.
     most: Option<u64>,
+    /// The statement says that the service may have run during a part of the span.
+    is_in_gap: bool,
 }
 
 impl Grader<'_> {
-    /// `incidents`: the output of `systole incidents --all --json` on a node, for the whole period.
+    /// `incidents`: the output of `systole incidents --all --json` for the whole period, from the records of all nodes.
     pub fn incidents(&mut self, node: &str, incidents: &Value) {
+        self.incidents_with_gaps(node, incidents, &[]);
+        items(&incidents["incidents"]).iter().for_each(|it| self.count_outages(it));
+    }
+
+    /// The same from the record of one node. It may omit an outage during a gap that it names.
+    pub fn incidents_of_one_node(&mut self, node: &str, incidents: &Value) {
+        let span = |it: &Value| Some(Span::new(it["from_ms"].as_u64()?, it["to_ms"].as_u64()?));
+        self.incidents_with_gaps(
+            node,
+            incidents,
+            &Vec::from_iter(items(&incidents["gaps"]).iter().filter_map(span)),
+        );
+    }
+
+    fn incidents_with_gaps(&mut self, node: &str, incidents: &Value, gaps: &[Span]) {
         if !self.has_answer(node, "incidents", &incidents["incidents"]) {
             return;
         }
@@ -28,10 +45,10 @@ impl Grader<'_> {
                 span: Span::new(from, it["ended_ms"].as_u64().unwrap_or(Span::OPEN)),
                 least: it["at_least_ms"].as_u64().unwrap_or(0),
                 most: it["at_most_ms"].as_u64(),
+                is_in_gap: it["in_gap"] == true && !gaps.is_empty(),
             }
         });
-        self.outages(&format!("incidents on {node}"), self.period, &Vec::from_iter(stated));
-        self.grades.unknown += items(&incidents["unknown"]).len();
+        self.outages(&format!("incidents on {node}"), self.period, &Vec::from_iter(stated), gaps);
         items(&incidents["incidents"]).iter().for_each(|it| self.cause(node, it));
     }
 
@@ -44,17 +61,28 @@ impl Grader<'_> {
         let stated = interruptions.map(|it| {
             let (from, length) = (it["began_ms"].as_u64().unwrap_or(0), it["duration_ms"].as_u64());
             let span = Span::new(from, length.map_or(Span::OPEN, |it| from + it));
-            Stated { service: text(&it["service"]), span, least: length.unwrap_or(0), most: length }
+            Stated {
+                service: text(&it["service"]),
+                span,
+                least: length.unwrap_or(0),
+                most: length,
+                is_in_gap: false,
+            }
         });
-        self.outages(&format!("the roll's report on {node}"), time, &Vec::from_iter(stated));
+        self.outages(&format!("the roll's report on {node}"), time, &Vec::from_iter(stated), &[]);
     }
 
-    fn outages(&mut self, source: &str, period: Span, stated: &[Stated<'_>]) {
+    fn outages(&mut self, source: &str, period: Span, stated: &[Stated<'_>], gaps: &[Span]) {
         for service in &self.truth.services {
             let own = Vec::from_iter(stated.iter().filter(|it| it.service == service.id));
             let timing = self.tolerance.timing;
             for real in service.down(period).into_iter().filter(|it| it.length() > timing) {
-                self.is_listed(source, service, real, &own);
+                let is_omitted = !own.iter().any(|it| it.span.overlaps(real.widened(timing)));
+                if is_omitted && gaps.iter().any(|it| it.overlaps(real)) {
+                    self.grades.unknown += 1;
+                } else {
+                    self.is_listed(source, service, real, &own);
+                }
             }
             for said in own.iter().filter(|it| it.span.overlaps(period)) {
                 self.grades.unknown += usize::from(said.most.is_none() && !said.span.is_open());
@@ -80,7 +108,10 @@ impl Grader<'_> {
 
     /// A listed outage has happened, and was not shorter than is said. Here the time counts in which clients got no answer too.
     fn has_happened(&mut self, source: &str, service: &Service, said: &Stated<'_>) {
-        let all = Span::new(0, self.period.until);
+        if said.is_in_gap && said.least == 0 {
+            return;
+        }
+        let all = Span::new(0, self.period.until.max(if said.span.is_open() { 0 } else { said.span.until }));
         let real = Span::merged(service.down(all).into_iter().chain(service.unserved.iter().copied()));
         let near =
             Vec::from_iter(real.iter().filter(|it| it.overlaps(said.span.widened(self.tolerance.timing))));
@@ -94,7 +125,7 @@ impl Grader<'_> {
         if !near.is_empty() {
             let longest: u64 = near.iter().map(|it| it.length()).sum();
             let is_over = near.iter().all(|it| it.until + self.tolerance.timing < self.period.until);
-            let fault = match said.span.is_open() && is_over {
+            let fault = match said.span.is_open() && is_over && !said.is_in_gap {
                 true => Some(format!("{claim}, and still is; it was up again")),
                 false => (said.least > longest + self.tolerance.timing)
                     .then(|| format!("{claim}; it was {} at most", seconds(longest))),

@@ -274,6 +274,8 @@ fn the_cause_must_be_an_injected_fault() {
         ("lost-node", "a, c were lost"),
         ("split", "a was cut off"),
         ("join", "b joined"),
+        ("restart", "the daemon of a crashed"),
+        ("second-copy", "web ran twice"),
     ] {
         assert_eq!(told(|_| {}, &[incident(kind, cause, Some(TRUE_OUTAGE))]), [Check::WrongCause], "{cause}");
     }
@@ -290,7 +292,56 @@ fn unknown_is_counted_and_is_not_wrong() {
         incident("other", "the cause is unknown, because the source begins here", Some(TRUE_OUTAGE));
     unknown["outages"][0]["at_most_ms"].take();
     let grades = grades(&failover(), |it| it.incidents("b", &json!({ "incidents": [unknown] })));
+    assert_eq!(failing(|_| {}, |it| it.unknown_causes(&grades)), [Check::UnknownCauses]);
+    assert_eq!(failing(|_| {}, |it| it.unknown_causes(&Grades { outages: 10, ..grades.clone() })), []);
     assert_eq!((grades.findings, grades.unknown), (vec![], 2));
+}
+
+#[test]
+fn only_a_single_node_may_omit_an_outage_and_only_in_a_gap() {
+    let answer = |from_ms: u64| json!({ "incidents": [], "gaps": [{ "from_ms": from_ms, "to_ms": 40_000 }] });
+    assert_eq!(failing(|_| {}, |it| it.incidents_of_one_node("a", &answer(9000))), []);
+    assert_eq!(failing(|_| {}, |it| it.incidents_of_one_node("a", &answer(30_000))), [Check::MissingOutage]);
+    assert_eq!(failing(|_| {}, |it| it.incidents("a", &answer(9000))), [Check::MissingOutage]);
+}
+
+#[test]
+fn a_fencing_is_listed_and_all_nodes_tell_the_same() {
+    let answer = |cause| json!({ "incidents": [incident("lost-node", cause, None)] });
+    for (cause, expected) in
+        [("a was fenced", vec![]), ("a was lost", vec![Check::MissingFencing, Check::UnequalAnswers])]
+    {
+        let found = failing(
+            |_| {},
+            |it| {
+                it.listed_fencings("b", &answer(cause));
+                it.same_incidents(
+                    &[("b".into(), answer(cause)), ("c".into(), answer("a was fenced"))].into(),
+                );
+            },
+        );
+        assert_eq!(found, expected);
+    }
+}
+
+#[test]
+fn an_outage_is_not_put_down_to_the_failure_of_another_service() {
+    let both_fail = |it: &mut Truth| {
+        it.services.push(Service {
+            id: "db".into(),
+            family: "db".into(),
+            copies: vec![copy("c", 0, Span::OPEN)],
+            ..Service::default()
+        });
+        it.faults = ["web", "db"]
+            .map(|id| Fault { service: Some(id.into()), ..fault(Kind::FailedService, "a", 10, 20) })
+            .into();
+    };
+    assert_eq!(told(both_fail, &[incident("failure", "web failed on a", Some(TRUE_OUTAGE))]), []);
+    assert_eq!(
+        told(both_fail, &[incident("failure", "db failed on a", Some(TRUE_OUTAGE))]),
+        [Check::WrongCause]
+    );
 }
 
 #[test]

@@ -170,7 +170,7 @@ fn close(record: &Record, known: &KnownFaults) -> Vec<String> {
         println!("step {}, from {} ms: {}", index + 1, step.period.from, step.text);
         print_findings(case, grades, known);
     }
-    let whole = (record.name.clone(), record.grade_growth());
+    let whole = (record.name.clone(), record.grade_run());
     print_findings(&whole.0, &whole.1, known);
     cases.push(whole);
     let (mut total, mut differences, mut lines) = (Grades::default(), Vec::new(), Vec::new());

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Manager;
+use super::files::ALL_NODES;
 use super::setup::TOKEN;
 
 #[derive(Serialize, Deserialize)]
@@ -99,16 +100,31 @@ impl Record {
             }
             before = Some(look);
         }
-        step.incidents.iter().for_each(|(node, incidents)| grader.incidents(node, incidents));
-        for (source, incidents) in &self.from_files {
-            grader.incidents(&format!("the files of {source}"), incidents);
+        if self.manager == Manager::Systole {
+            step.incidents.iter().for_each(|(node, it)| grader.incidents(node, it));
+            grader.same_incidents(&step.incidents);
+        } else {
+            step.incidents.iter().for_each(|(node, it)| grader.incidents_of_one_node(node, it));
+        }
+        for (name, incidents) in &self.from_files {
+            let source = format!("the files of {name}");
+            if name == ALL_NODES {
+                grader.incidents(&source, incidents);
+                grader.listed_fencings(&source, incidents);
+            } else {
+                grader.incidents_of_one_node(&source, incidents);
+            }
         }
         step.rolls.iter().for_each(|(node, time, report)| grader.roll(node, *time, report));
         grader.grades
     }
 
-    pub fn grade_growth(&self) -> Grades {
+    /// The checks of the whole run.
+    pub fn grade_run(&self) -> Grades {
+        let mut total = Grades::default();
+        (0..self.steps.len()).for_each(|it| total.add(self.grade_step(it)));
         let mut grader = self.grader(Span::since(0));
+        grader.unknown_causes(&total);
         grader.growth(&Vec::from_iter(self.steps.iter().flat_map(|it| it.usage.iter().cloned())));
         grader.grades
     }
