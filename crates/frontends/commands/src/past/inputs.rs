@@ -85,7 +85,7 @@ pub(super) fn read(inputs: &[Input], last: Option<(&Document, i64)>) -> Digest {
         all.secrets.extend(part.secrets);
         all.unreadable.extend(part.unreadable);
         for (key, operation) in part.operations {
-let rank = operation.rank;
+            let rank = operation.rank;
             all.operations.entry(key).and_modify(|it| it.rank = it.rank.min(rank)).or_insert(operation);
         }
     }
@@ -112,15 +112,15 @@ impl Digest {
                 is_unclean: it.unclean,
                 is_expected: it.expected_up,
                 is_leaving: it.shutdown,
- is_remote: it.is_remote(),
+                is_remote: it.is_remote(),
             };
             (it.name.to_string(), state)
         });
         let nodes = hosts.collect();
         let dc = model.nodes.values().find(|it| it.is_dc).map(|it| it.name.to_string()).unwrap_or_default();
         let mut second_copies = view::incidents::seen(&model);
-second_copies.retain(|it| matches!(it, What::SecondCopy { .. }));
-second_copies.shrink_to_fit();
+        second_copies.retain(|it| matches!(it, What::SecondCopy { .. }));
+        second_copies.shrink_to_fit();
         scheduler::schedule(&mut model);
         let mut attributes = BTreeMap::new();
         for state in root.child("status").into_iter().flat_map(|it| it.children_named("node_state")) {
@@ -148,8 +148,8 @@ second_copies.shrink_to_fit();
                 .or_insert_with(|| cib::difference::differences(old, document));
         }
         if before.is_none_or(|it| it.configuration != configuration) {
-self.secrets.extend(secrets(document));
-}
+            self.secrets.extend(secrets(document));
+        }
         let same = before.map(|it| &it.attributes).filter(|it| ***it == attributes).cloned();
         self.snapshots.push(Snapshot {
             input,
@@ -162,7 +162,7 @@ self.secrets.extend(secrets(document));
             author: ["update-user", "update-client", "update-origin"]
                 .map(|it| root.attr(it).unwrap_or_default().to_owned()),
             plan: decisions::in_brief(&model),
-second_copies,
+            second_copies,
         });
     }
 
@@ -188,7 +188,9 @@ fn secrets(document: &Document) -> impl Iterator<Item = (String, String)> {
     mask.add_recorded_private(document);
     let elements = document.root_element().child("configuration").into_iter().flat_map(|it| it.descendants());
     let pairs = elements.filter_map(|it| it.attr("name").zip(it.attr("value")));
-    pairs.filter(move |(name, value)| mask.value(name, value) != *value).map(|it| (it.0.to_owned(), it.1.to_owned()))
+    pairs
+        .filter(move |(name, value)| mask.value(name, value) != *value)
+        .map(|it| (it.0.to_owned(), it.1.to_owned()))
 }
 
 fn hash(element: Option<Element<'_>>) -> u64 {

@@ -25,19 +25,22 @@ const MAX_TEXT: usize = 400;
 const REPEAT: u64 = 5000;
 
 /// Their failure concerns the whole node.
-const CLUSTER_UNITS: [&str; 6] = ["corosync", "corosync-qdevice", "pacemaker", "pacemaker_remote", "sbd", "systole"];
+const CLUSTER_UNITS: [&str; 6] =
+    ["corosync", "corosync-qdevice", "pacemaker", "pacemaker_remote", "sbd", "systole"];
 
 /// Adds the evidence in the logs of a report to Systole's own record.
 pub(super) fn add(past: &mut Past, report: &Report) {
     let cib = report.latest_cib();
     let mut evidence = Evidence::new(cib.as_ref().map(|it| &it.0), &past.context.mask);
-    let clocks = log::read(report, Some((past.context.end_ms / 1000).cast_signed()), |line| evidence.read(line));
+    let clocks =
+        log::read(report, Some((past.context.end_ms / 1000).cast_signed()), |line| evidence.read(line));
     let nodes = BTreeSet::from_iter(past.record.facts.iter().filter_map(|it| match &it.what {
         What::Joined { node } | What::Lost { node, .. } => Some(&**node),
         What::Operation(it) => Some(&*it.node),
         _ => None,
     }));
-    let place = |host: &str, stamp| (names::node_of(host, &nodes).unwrap_or(host).to_owned(), clocks.time_ms(stamp));
+    let place =
+        |host: &str, stamp| (names::node_of(host, &nodes).unwrap_or(host).to_owned(), clocks.time_ms(stamp));
     let quotes = evidence.quotes(&past.record.facts, place, &mut past.unknown);
     past.record.quotes.extend(quotes);
     past.record.quotes.sort_by_key(|it| it.time_ms);
@@ -55,9 +58,13 @@ impl<'m> Evidence<'m> {
     pub fn new(cib: Option<&Document>, mask: &'m Mask) -> Evidence<'m> {
         let units = cib.map(|document| {
             let all = document.root_element().descendants();
-            all.filter(|it| it.name() == "primitive" && matches!(it.attr("class"), Some("systemd" | "service")))
-                .filter_map(|it| Some((it.attr("type")?.trim_end_matches(".service").to_owned(), it.attr("id")?.to_owned())))
-                .collect()
+            all.filter(|it| {
+                it.name() == "primitive" && matches!(it.attr("class"), Some("systemd" | "service"))
+            })
+            .filter_map(|it| {
+                Some((it.attr("type")?.trim_end_matches(".service").to_owned(), it.attr("id")?.to_owned()))
+            })
+            .collect()
         });
         Evidence { found: Newest::new(MAX_QUOTES), units, mask }
     }
@@ -72,13 +79,16 @@ impl<'m> Evidence<'m> {
         if program.is_pacemaker() && line.level.is_some_and(|it| it < log::Level::Notice) {
             return None;
         }
-        let mut rows = PATTERNS.iter().filter(|it| program.may_be(it.program) && line.level >= it.least_level);
+        let mut rows =
+            PATTERNS.iter().filter(|it| program.may_be(it.program) && line.level >= it.least_level);
         let (row, name) = rows.find_map(|it| Some((it, pattern::part(it.text, line.message)?)))?;
         let resource = match row.about {
             About::Nothing => return None,
             About::Host | About::AnyNode => None,
             About::Unit | About::StoppedUnit if CLUSTER_UNITS.contains(&name) => None,
-            About::Unit | About::StoppedUnit => Some(self.units.as_ref().map_or(Some(name), |it| it.get(name).map(String::as_str))?.to_owned()),
+            About::Unit | About::StoppedUnit => Some(
+                self.units.as_ref().map_or(Some(name), |it| it.get(name).map(String::as_str))?.to_owned(),
+            ),
             About::Tag => Some(cib::base_name(pattern::parts("%(%)", line.program)?[1]).to_owned()),
             About::Resource => Some(cib::base_name(name).to_owned()),
             About::Operation => Some(Key::parse(name)?.resource),
@@ -103,11 +113,18 @@ impl<'m> Evidence<'m> {
         }
         let masked = self.mask.text(message);
         let text = if program.is_pacemaker() { messages::split(&masked).0 } else { &masked };
-        text.char_indices().nth(MAX_TEXT).map_or_else(|| text.to_owned(), |(end, _)| format!("{}...", &text[..end]))
+        text.char_indices()
+            .nth(MAX_TEXT)
+            .map_or_else(|| text.to_owned(), |(end, _)| format!("{}...", &text[..end]))
     }
 
     /// Oldest first. `place` gives the node and the time for a host and a stamp.
-    pub fn quotes(self, facts: &[Fact], place: impl Fn(&str, Stamp) -> (String, u64), unknown: &mut Vec<String>) -> Vec<Quote> {
+    pub fn quotes(
+        self,
+        facts: &[Fact],
+        place: impl Fn(&str, Stamp) -> (String, u64),
+        unknown: &mut Vec<String>,
+    ) -> Vec<Quote> {
         unknown.extend(self.found.dropped().map(|it| {
             let day = crate::clock::day(place("", it).1);
             format!("the evidence up to {day}: only the newest {MAX_QUOTES} error lines are read")
@@ -118,7 +135,9 @@ impl<'m> Evidence<'m> {
         }));
         let stops = Stops::of(facts);
         all.retain(|(about, quote)| *about != About::StoppedUnit || !stops.explain(quote));
-        all.iter_mut().filter(|it| matches!(it.0, About::AnyNode | About::Resource)).for_each(|it| it.1.node.clear());
+        all.iter_mut()
+            .filter(|it| matches!(it.0, About::AnyNode | About::Resource))
+            .for_each(|it| it.1.node.clear());
         let mut all = Vec::from_iter(all.into_iter().map(|it| it.1));
         all.sort_by_key(|it| it.time_ms);
         let mut quoted = BTreeMap::new();

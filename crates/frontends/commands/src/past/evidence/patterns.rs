@@ -67,8 +67,9 @@ pub(super) const PATTERNS: &[Pattern] = &[
     row(FenceAgent, "Failed", AnyNode),
     row(FenceAgent, "Unable to ", AnyNode),
     row(FenceAgent, "*imed out", AnyNode),
-    row(Corosync, "[MAIN*] Corosync main process was not scheduled", Host)
-        .advising("Corosync got no CPU time on HOST. Look for a paused or overloaded host, or raise the token timeout"),
+    row(Corosync, "[MAIN*] Corosync main process was not scheduled", Host).advising(
+        "Corosync got no CPU time on HOST. Look for a paused or overloaded host, or raise the token timeout",
+    ),
     row(Corosync, "[MAIN*] Totem is unable to form a cluster", Host),
     row(Corosync, "[TOTEM ] A processor failed", AnyNode),
     row(Corosync, "[TOTEM ] Retransmit List", AnyNode),

@@ -6,7 +6,8 @@ use super::Message;
 use crate::past::pattern::{part, parts};
 
 /// Other values are not read. They may be secrets, or an agent's time stamps.
-const SETTINGS: [&str; 6] = ["standby", "maintenance", "maintenance-mode", "target-role", "is-managed", "stop-all-resources"];
+const SETTINGS: [&str; 6] =
+    ["standby", "maintenance", "maintenance-mode", "target-role", "is-managed", "stop-all-resources"];
 
 /// An empty value removes it. The owner follows from the id that the tools give to an `nvpair`.
 pub(super) fn setting(id: &str, name: &str, value: &str) -> Option<Message> {

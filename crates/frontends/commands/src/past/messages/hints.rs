@@ -23,22 +23,33 @@ pub(in crate::past) struct Hints(BTreeSet<(Kind, String)>);
 
 impl Hints {
     pub fn read(&mut self, message: &Message, text: &str) {
-        let has_role = || text.split([' ', '(']).any(|it| ["Promoted", "Unpromoted", "Master", "Slave"].contains(&it));
+        let has_role =
+            || text.split([' ', '(']).any(|it| ["Promoted", "Unpromoted", "Master", "Slave"].contains(&it));
         let (kind, name) = match message {
             _ if self.0.len() >= MAX_HINTS => return,
             Message::Planned(it) if it.resource.is_empty() => return,
             Message::Planned(it) if has_role() => (Kind::Promotable, &*it.resource),
-            Message::Planned(it) if text.contains(&format!("{}:", it.resource)) => (Kind::Clone, &*it.resource),
+            Message::Planned(it) if text.contains(&format!("{}:", it.resource)) => {
+                (Kind::Clone, &*it.resource)
+            }
             Message::Result(it) => match &it.operation.outcome {
                 Outcome::FoundPromoted => (Kind::Promotable, &*it.operation.resource),
-                Outcome::Failed(failure) if failure.was_promoted => (Kind::Promotable, &*it.operation.resource),
+                Outcome::Failed(failure) if failure.was_promoted => {
+                    (Kind::Promotable, &*it.operation.resource)
+                }
                 _ => return,
             },
             Message::Notified(resource) => (Kind::Clone, &**resource),
-            Message::Device(device) | Message::DeviceSucceeded { device, .. } => (Kind::FenceDevice, &**device),
+            Message::Device(device) | Message::DeviceSucceeded { device, .. } => {
+                (Kind::FenceDevice, &**device)
+            }
             Message::Attribute { name, .. } => match name.strip_prefix("master-") {
                 Some(resource) => (Kind::Promotable, cib::base_name(resource)),
-                None if name.split(['_', '-']).any(|it| matches!(it, "ping" | "pingd" | "ethmonitor")) && !name.contains("fail") => (Kind::Connectivity, &**name),
+                None if name.split(['_', '-']).any(|it| matches!(it, "ping" | "pingd" | "ethmonitor"))
+                    && !name.contains("fail") =>
+                {
+                    (Kind::Connectivity, &**name)
+                }
                 None => return,
             },
             _ => return,

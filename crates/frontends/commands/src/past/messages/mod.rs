@@ -21,7 +21,9 @@ pub(super) enum Message {
     /// The same among the lines of Pacemaker's daemons.
     PacemakerAlive,
     /// The boot was at most so long before this line.
-    Booted { within_ms: u64 },
+    Booted {
+        within_ms: u64,
+    },
     CorosyncStarted,
     CorosyncStopped,
     CorosyncDied,
@@ -31,12 +33,20 @@ pub(super) enum Message {
     Stopping,
     Stopped,
     ControllerDied,
-    Paused { length_ms: u64 },
+    Paused {
+        length_ms: u64,
+    },
 
     /// Corosync has had no token for so long.
-    TokenLost { silent_ms: Option<u64> },
+    TokenLost {
+        silent_ms: Option<u64>,
+    },
     /// A membership of Corosync, with the ids of nodes.
-    Ring { id: String, joined: Vec<String>, left: Vec<String> },
+    Ring {
+        id: String,
+        joined: Vec<String>,
+        left: Vec<String>,
+    },
     /// A member has left without saying so.
     Unannounced,
     Member(String),
@@ -57,33 +67,69 @@ pub(super) enum Message {
     Planned(Change),
     SecondCopy(String),
     /// `input` is its name, and `snapshot` its position among those of the source.
-    Calculated { input: String, snapshot: Option<usize> },
+    Calculated {
+        input: String,
+        snapshot: Option<usize>,
+    },
     /// What follows is read from the input at this position. `is_next`: no decision is missing before it.
-    Snapshot { position: usize, is_next: bool },
+    Snapshot {
+        position: usize,
+        is_next: bool,
+    },
     /// All actions that were dispatched have a result.
     TransitionDone,
     ResultMissing,
     Idle,
 
-    Began { key: Key, node: String, is_by_dc: bool },
+    Began {
+        key: Key,
+        node: String,
+        is_by_dc: bool,
+    },
     Result(Box<Reported>),
     Cancelled(Key),
-/// Only clones get notifications.
-Notified(String),
-/// The name of a fence device.
-Device(String),
-    ExitReason { key: Key, reason: String },
+    /// Only clones get notifications.
+    Notified(String),
+    /// The name of a fence device.
+    Device(String),
+    ExitReason {
+        key: Key,
+        reason: String,
+    },
 
-    FenceRequested { target: String, by: Option<String> },
-    DeviceSucceeded { target: String, device: String },
-    Fenced { target: String, executor: String },
-    FenceFailed { target: String, reason: String },
-    ToldOfOwnFencing { executor: String },
+    FenceRequested {
+        target: String,
+        by: Option<String>,
+    },
+    DeviceSucceeded {
+        target: String,
+        device: String,
+    },
+    Fenced {
+        target: String,
+        executor: String,
+    },
+    FenceFailed {
+        target: String,
+        reason: String,
+    },
+    ToldOfOwnFencing {
+        executor: String,
+    },
 
     /// `before` is `None` if the line does not have it.
-    Attribute { node: String, name: String, before: Option<String>, value: String },
+    Attribute {
+        node: String,
+        name: String,
+        before: Option<String>,
+        value: String,
+    },
     /// A request has left the CIB at the beginning of this admin epoch and epoch.
-    Committed { version: (u32, u32), program: String, origin: String },
+    Committed {
+        version: (u32, u32),
+        program: String,
+        origin: String,
+    },
     /// One part of a change of the configuration.
     Edited(cib::difference::Difference),
     /// It needs no context.
@@ -102,20 +148,24 @@ impl Message {
         match self {
             Result(it) => matches!(it.witness, results::Witness::Dc | results::Witness::Scheduler),
             Began { is_by_dc, .. } => *is_by_dc,
-            _ => matches!(self, Elected | Planned(_) | SecondCopy(_) | Calculated { .. } | TransitionDone | Idle),
+            _ => matches!(
+                self,
+                Elected | Planned(_) | SecondCopy(_) | Calculated { .. } | TransitionDone | Idle
+            ),
         }
     }
 
-/// The node that it shows to be out of the membership without a shutdown.
-pub fn unclean(&self) -> Option<&str> {
-    match self {
-        Message::Unclean(node) => Some(node),
-        Message::Planned(it) if it.verb == Verb::Fence => {
-            ["no longer", "un-expectedly down"].iter().any(|words| it.reason.contains(words)).then_some(&*it.from)
+    /// The node that it shows to be out of the membership without a shutdown.
+    pub fn unclean(&self) -> Option<&str> {
+        match self {
+            Message::Unclean(node) => Some(node),
+            Message::Planned(it) if it.verb == Verb::Fence => ["no longer", "un-expectedly down"]
+                .iter()
+                .any(|words| it.reason.contains(words))
+                .then_some(&*it.from),
+            _ => None,
         }
-        _ => None,
     }
-}
 
     pub fn is_shutdown_request(&self) -> bool {
         match self {
@@ -130,7 +180,10 @@ pub fn unclean(&self) -> Option<&str> {
         let name = match self {
             Member(node) | Gone(node) | PeerGone(node) | Unclean(node) | Leaving(node) | DcIs(node) => node,
             Began { node, .. } | Attribute { node, .. } => node,
-            DeviceSucceeded { target, .. } | FenceRequested { target, .. } | Fenced { target, .. } | FenceFailed { target, .. } => target,
+            DeviceSucceeded { target, .. }
+            | FenceRequested { target, .. }
+            | Fenced { target, .. }
+            | FenceFailed { target, .. } => target,
             ToldOfOwnFencing { executor } => executor,
             Result(it) => &it.operation.node,
             Planned(it) => it.nodes().1,
@@ -142,7 +195,10 @@ pub fn unclean(&self) -> Option<&str> {
 
 /// The text that every log has, and the details that only Pacemaker's own has.
 pub(super) fn split(message: &str) -> (&str, &str) {
-    message.rsplit_once('|').filter(|it| it.1.contains('=')).map_or((message, ""), |it| (it.0.trim_end(), it.1))
+    message
+        .rsplit_once('|')
+        .filter(|it| it.1.contains('='))
+        .map_or((message, ""), |it| (it.0.trim_end(), it.1))
 }
 
 fn milliseconds(text: &str) -> Option<u64> {

@@ -37,7 +37,8 @@ const CODES: [(&str, i32); 25] = [
 
 const TIMEOUT: i32 = 198;
 
-const ACTIONS: [&str; 9] = ["start", "stop", "monitor", "promote", "demote", "migrate_to", "migrate_from", "reload", "reload-agent"];
+const ACTIONS: [&str; 9] =
+    ["start", "stop", "monitor", "promote", "demote", "migrate_to", "migrate_from", "reload", "reload-agent"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::past) struct Key {
@@ -50,7 +51,8 @@ impl Key {
     /// `None` for actions that say nothing about the resource, such as notifications.
     pub fn new(resource: &str, action: &str) -> Option<Key> {
         let interval_ms = (action != "monitor").then_some(0);
-        let action = if action == "probe" { "monitor" } else { ACTIONS.into_iter().find(|it| *it == action)? };
+        let action =
+            if action == "probe" { "monitor" } else { ACTIONS.into_iter().find(|it| *it == action)? };
         Some(Key { resource: cib::base_name(resource).into(), action, interval_ms })
     }
 
@@ -127,7 +129,13 @@ pub(super) fn confirmed(key: &str, node: &str, words: &str, details: &str) -> Op
 }
 
 /// A probe that finds its resource running is unexpected too, but has not failed.
-pub(super) fn unexpected(witness: Witness, key: Key, node: &str, words: &str, details: &str) -> Option<Message> {
+pub(super) fn unexpected(
+    witness: Witness,
+    key: Key,
+    node: &str,
+    words: &str,
+    details: &str,
+) -> Option<Message> {
     let result = decode(words, details);
     let outcome = usual(&key, result.exit_code).filter(|_| key.is_probe()).unwrap_or(Outcome::Failed(result));
     Some(message(witness, key.operation(node, outcome), details))
@@ -141,7 +149,8 @@ pub(super) fn timed_out(key: &str, limit: &str) -> Option<Message> {
 /// From a rise of `fail-count-web#monitor_10000`, which every node logs.
 pub(in crate::past) fn counted(node: &str, name: &str, value: &str) -> Option<Reported> {
     let [resource, operation, ..] = parts("fail-count-%#%", name).filter(|_| !matches!(value, "" | "0"))?;
-    let operation = Key::parse(&format!("{resource}_{operation}"))?.operation(node, Outcome::Failed(Failure::default()));
+    let operation =
+        Key::parse(&format!("{resource}_{operation}"))?.operation(node, Outcome::Failed(Failure::default()));
     Some(Reported { witness: Witness::FailCount, operation, call: None })
 }
 
@@ -162,7 +171,11 @@ pub(in crate::past) fn recorded(entry: Element<'_>, node: &str, resource: &str) 
         None if is_expected && code == Some(7) => Outcome::FoundStopped,
         _ => Outcome::Failed(failure(code, text("exit-reason"))),
     };
-    Some(Reported { witness: Witness::History, operation: key.operation(node, outcome), call: text("call-id").parse().ok() })
+    Some(Reported {
+        witness: Witness::History,
+        operation: key.operation(node, outcome),
+        call: text("call-id").parse().ok(),
+    })
 }
 
 /// `None` if the exit code is a failure.
@@ -196,11 +209,18 @@ fn decode(words: &str, details: &str) -> Failure {
 fn failure(code: Option<i32>, reason: &str) -> Failure {
     let limit = parts("*did not complete within %", reason);
     if code == Some(TIMEOUT) || limit.is_some() {
-        return Failure { has_timed_out: true, timeout_ms: limit.and_then(|it| duration(it[1])), ..Failure::default() };
+        return Failure {
+            has_timed_out: true,
+            timeout_ms: limit.and_then(|it| duration(it[1])),
+            ..Failure::default()
+        };
     }
     let reason = match (reason, code) {
         ("", Some(0)) => "running, but not in the expected role".to_owned(),
-        ("", Some(code)) => CODES.iter().find(|it| it.1 == code).map_or_else(|| format!("exit code {code}"), |it| it.0.to_owned()),
+        ("", Some(code)) => CODES
+            .iter()
+            .find(|it| it.1 == code)
+            .map_or_else(|| format!("exit code {code}"), |it| it.0.to_owned()),
         _ => reason.to_owned(),
     };
     Failure { exit_code: code, reason, was_promoted: code == Some(9), ..Failure::default() }

@@ -19,7 +19,9 @@ pub(super) fn rows(program: Program) -> impl Iterator<Item = &'static Row> {
         Program::Fencer => &[FENCING, PEERS],
         Program::Attrd => &[ATTRD, PEERS],
         Program::Based => &[BASED, PEERS],
-        Program::Pacemaker => &[PACEMAKERD, CONTROLLER, OPERATIONS, FENCING, ATTRD, EXECUTOR, SCHEDULER, PEERS],
+        Program::Pacemaker => {
+            &[PACEMAKERD, CONTROLLER, OPERATIONS, FENCING, ATTRD, EXECUTOR, SCHEDULER, PEERS]
+        }
         Program::Corosync => &[COROSYNC],
         Program::Systemd | Program::Kernel => &[HOST],
         Program::Agent | Program::FenceAgent | Program::Sbd => &[],
@@ -37,8 +39,12 @@ const COROSYNC: &[Row] = &[
     ("[MAIN*] Corosync Cluster Engine exiting normally", |_, _| Some(CorosyncStopped)),
     ("[MAIN*] Corosync Cluster Engine exiting with status 0", |_, _| Some(CorosyncStopped)),
     ("[MAIN*] Corosync Cluster Engine * start", |_, _| Some(CorosyncStarted)),
-    ("[MAIN*] Corosync main process was not scheduled *for % ms", |it, _| Some(Paused { length_ms: milliseconds(it[2])? })),
-    ("[TOTEM ] A processor failed*timed out (%ms)", |it, _| Some(TokenLost { silent_ms: milliseconds(it[1]) })),
+    ("[MAIN*] Corosync main process was not scheduled *for % ms", |it, _| {
+        Some(Paused { length_ms: milliseconds(it[2])? })
+    }),
+    ("[TOTEM ] A processor failed*timed out (%ms)", |it, _| {
+        Some(TokenLost { silent_ms: milliseconds(it[1]) })
+    }),
     ("[TOTEM ] A processor failed", |_, _| Some(TokenLost { silent_ms: None })),
     ("[TOTEM ] A new membership (%) was formed*", |[id, changes, ..], _| Some(ring(id, changes))),
     ("[TOTEM ] Failed to receive the leave message", |_, _| Some(Unannounced)),
@@ -77,8 +83,12 @@ const CONTROLLER: &[Row] = &[
     ("Shutting down cluster resource manager", |_, _| Some(Stopping)),
     ("Requesting shutdown", |_, _| Some(Stopping)),
     ("Transition % (Complete=%, Pending=0,", |_, _| Some(TransitionDone)),
-    ("Transition *aborted by % doing % %=*: Configuration change", |[_, id, _, name, value, _], _| edits::setting(id, name, value)),
-    ("Transition *aborted by %, %=*: Non-status change", |[_, id, name, value, ..], _| edits::setting(id, name, value)),
+    ("Transition *aborted by % doing % %=*: Configuration change", |[_, id, _, name, value, _], _| {
+        edits::setting(id, name, value)
+    }),
+    ("Transition *aborted by %, %=*: Non-status change", |[_, id, name, value, ..], _| {
+        edits::setting(id, name, value)
+    }),
     ("Transition *aborted by rsc_location.% 'create'", |it, _| Some(edits::location(it[1], true))),
     ("Transition *aborted by deletion of rsc_location[@id='%']", |it, _| Some(edits::location(it[1], false))),
     ("Transition *aborted by deletion of lrm_resource[@id='%']", |it, _| Some(cleanup(Some(it[1])))),
@@ -90,7 +100,7 @@ const CONTROLLER: &[Row] = &[
 ];
 
 const OPERATIONS: &[Row] = &[
-("Result of notify operation for % on", |[id, ..], _| Some(Notified(id.into()))),
+    ("Result of notify operation for % on", |[id, ..], _| Some(Notified(id.into()))),
     ("Initiating % operation % *on %", |[verb, key, _, node, ..], _| dispatched(verb, key, node)),
     ("Initiating action %: % % on %", |[_, verb, key, node, ..], _| dispatched(verb, key, node)),
     ("Requesting local execution of % operation for % on %", |[action, id, node, ..], _| {
@@ -99,10 +109,18 @@ const OPERATIONS: &[Row] = &[
     ("Result of % operation for % on %: *", |[action, id, node, words, ..], details| {
         results::own(Key::new(id, action)?, node, words, details)
     }),
-    ("Operation %: * (node=%, *", |[key, words, node, details, ..], _| results::own(Key::parse(key)?, node, words, details)),
-    ("LRM operation % (%) Timed Out*", |[key, _, details, ..], _| results::own(Key::parse(key)?, "", "Timed Out", details)),
-    ("LRM operation % (*) *", |[key, details, words, ..], _| results::own(Key::parse(key)?, "", words, details)),
-    ("Transition % action % (% on %) confirmed: *", |[_, _, key, node, words, _], details| results::confirmed(key, node, words, details)),
+    ("Operation %: * (node=%, *", |[key, words, node, details, ..], _| {
+        results::own(Key::parse(key)?, node, words, details)
+    }),
+    ("LRM operation % (%) Timed Out*", |[key, _, details, ..], _| {
+        results::own(Key::parse(key)?, "", "Timed Out", details)
+    }),
+    ("LRM operation % (*) *", |[key, details, words, ..], _| {
+        results::own(Key::parse(key)?, "", words, details)
+    }),
+    ("Transition % action % (% on %) confirmed: *", |[_, _, key, node, words, _], details| {
+        results::confirmed(key, node, words, details)
+    }),
     ("Transition % action % (% on %): expected '*' but got '*'", |[_, _, key, node, _, words], details| {
         results::unexpected(Witness::Dc, Key::parse(key)?, node, words, details)
     }),
@@ -128,15 +146,23 @@ const EXECUTOR: &[Row] = &[
 const SCHEDULER: &[Row] = &[
     ("Calculated %ransition *", |it, _| Some(calculated(it[1]))),
     ("Transition *PEngine Input stored in: *", |it, _| Some(calculated(it[1]))),
-    ("Unexpected result (*) was recorded for % of % on %", |[words, action, id, node, ..], _| recalled(id, action, node, words)),
-    ("Processing failed % of % on %: *", |[action, id, node, words, ..], _| recalled(id, action, node, words)),
-    ("Processing failed op % for % on %: *", |[action, id, node, words, ..], _| recalled(id, action, node, words)),
+    ("Unexpected result (*) was recorded for % of % on %", |[words, action, id, node, ..], _| {
+        recalled(id, action, node, words)
+    }),
+    ("Processing failed % of % on %: *", |[action, id, node, words, ..], _| {
+        recalled(id, action, node, words)
+    }),
+    ("Processing failed op % for % on %: *", |[action, id, node, words, ..], _| {
+        recalled(id, action, node, words)
+    }),
     ("Scheduling Node % for shutdown", |[node, ..], _| Some(Leaving(node.into()))),
     ("Scheduling shutdown of node %", |[node, ..], _| Some(Leaving(node.into()))),
     ("Scheduling node % for fencing", |[node, ..], _| Some(fence(node, ""))),
     ("Scheduling Node % for STONITH", |[node, ..], _| Some(fence(node, ""))),
     ("% node % will be fenced: *", |[_, node, reason, ..], _| Some(fence(node, reason))),
-    ("Node % will be fenced because *", |[node, reason, ..], _| Some(fence(node, reason.trim_start_matches("of ")))),
+    ("Node % will be fenced because *", |[node, reason, ..], _| {
+        Some(fence(node, reason.trim_start_matches("of ")))
+    }),
     ("Cluster node % is unclean: peer is no longer", |[node, ..], _| Some(Unclean(node.into()))),
     ("% resource % might be active on % nodes", |it, _| Some(SecondCopy(cib::base_name(it[1]).into()))),
     ("Resource % *is active on % nodes", |it, _| Some(SecondCopy(cib::base_name(it[0]).into()))),
@@ -144,18 +170,32 @@ const SCHEDULER: &[Row] = &[
 ];
 
 const FENCING: &[Row] = &[
-("Added '%' to *device list", |[name, ..], _| Some(Device(name.into()))),
-("% can *fence (", |[name, ..], _| Some(Device(name.into()))),
-("% is *eligible to fence", |[name, ..], _| Some(Device(name.into()))),
+    ("Added '%' to *device list", |[name, ..], _| Some(Device(name.into()))),
+    ("% can *fence (", |[name, ..], _| Some(Device(name.into()))),
+    ("% is *eligible to fence", |[name, ..], _| Some(Device(name.into()))),
     ("Client % wants to fence (%) %", |[client, action, target, ..], _| requested(action, target, client)),
     ("Requesting fencing (%) *node %", |[action, _, target, ..], _| requested(action, target, "crmd")),
-    ("Executing % fencing operation (%) on %", |[action, _, target, ..], _| requested(action, target, "crmd")),
-    ("Operation '%' *targeting % using % returned 0", |[action, _, target, device, ..], _| succeeded(action, target, device)),
-    ("Operation '%' *for host '%' with device '%' returned: 0", |[action, _, target, device, ..], _| succeeded(action, target, device)),
-    ("Operation '%' targeting % % * for *: *", |[action, target, _, by, _, result], _| ended(action, target, by, result)),
-    ("Operation % of % by * for *: *", |[action, target, by, _, result, _], _| ended(action, target, by, result)),
-    ("Peer % was not terminated (%) *: *", |[target, action, _, result, ..], _| ended(action, target, "", result)),
-    ("Peer % was terminated (%) by * on behalf", |[target, action, by, ..], _| ended(action, target, by, "OK")),
+    ("Executing % fencing operation (%) on %", |[action, _, target, ..], _| {
+        requested(action, target, "crmd")
+    }),
+    ("Operation '%' *targeting % using % returned 0", |[action, _, target, device, ..], _| {
+        succeeded(action, target, device)
+    }),
+    ("Operation '%' *for host '%' with device '%' returned: 0", |[action, _, target, device, ..], _| {
+        succeeded(action, target, device)
+    }),
+    ("Operation '%' targeting % % * for *: *", |[action, target, _, by, _, result], _| {
+        ended(action, target, by, result)
+    }),
+    ("Operation % of % by * for *: *", |[action, target, by, _, result, _], _| {
+        ended(action, target, by, result)
+    }),
+    ("Peer % was not terminated (%) *: *", |[target, action, _, result, ..], _| {
+        ended(action, target, "", result)
+    }),
+    ("Peer % was terminated (%) by * on behalf", |[target, action, by, ..], _| {
+        ended(action, target, by, "OK")
+    }),
     ("Peer % was terminated (%) by * for ", |[target, action, by, ..], _| ended(action, target, by, "OK")),
     ("We were % just fenced by * for ", |it, _| Some(ToldOfOwnFencing { executor: it[1].into() })),
 ];
@@ -173,9 +213,13 @@ const BASED: &[Row] = &[
         let version = (admin.parse().ok()?, epoch.parse().ok()?);
         Some(Committed { version, program: program.into(), origin: origin.into() })
     }),
-    ("+ */cib/configuration/*nvpair[@id='%']:*@value=%", |[_, _, id, _, value, _], _| edits::by_id(id, value)),
+    ("+ */cib/configuration/*nvpair[@id='%']:*@value=%", |[_, _, id, _, value, _], _| {
+        edits::by_id(id, value)
+    }),
     ("++ /cib/configuration/*<nvpair *", |it, _| edits::added(it[1])),
-    ("++ /cib/configuration/constraints:*<rsc_location *id=\"%\"", |it, _| Some(edits::location(it[2], true))),
+    ("++ /cib/configuration/constraints:*<rsc_location *id=\"%\"", |it, _| {
+        Some(edits::location(it[2], true))
+    }),
     ("-- /cib/configuration/*nvpair[@id='%']", |it, _| edits::by_id(it[1], "")),
     ("-- /cib/configuration/constraints/rsc_location[@id='%']", |it, _| Some(edits::location(it[0], false))),
 ];
@@ -222,7 +266,10 @@ fn dispatched(verb: &str, key: &str, node: &str) -> Option<Message> {
 }
 
 fn exit_reason(key: &str, reason: &str) -> Option<Message> {
-    Some(ExitReason { key: Key::parse(key)?, reason: reason.strip_suffix(']').unwrap_or(reason).trim().into() })
+    Some(ExitReason {
+        key: Key::parse(key)?,
+        reason: reason.strip_suffix(']').unwrap_or(reason).trim().into(),
+    })
 }
 
 fn recalled(id: &str, action: &str, node: &str, words: &str) -> Option<Message> {
@@ -241,7 +288,8 @@ fn fence(node: &str, reason: &str) -> Message {
 
 /// Unfencing, and the checks of a device, have the same messages as fencing.
 fn target_of(action: &str, target: &str) -> Option<String> {
-    matches!(action, "reboot" | "off" | "poweroff" | "st_notify_fence").then(|| target.trim_matches('\'').to_owned())
+    matches!(action, "reboot" | "off" | "poweroff" | "st_notify_fence")
+        .then(|| target.trim_matches('\'').to_owned())
 }
 
 fn requested(action: &str, target: &str, client: &str) -> Option<Message> {

@@ -23,17 +23,32 @@ fn results_are_read_in_the_words_of_each_release() {
     for (line, expected) in [
         ("crmd: LRM operation my_db:1_start_0 (call=4, rc=0, cib-update=9, confirmed=true) ok", "Ok"),
         ("crmd: LRM operation my_db_stop_0 (4) Timed Out (timeout=20000ms)", "timeout Some(20000)"),
-        ("crmd: Operation my_db_monitor_5000: not running (node=a, call=4, rc=7, confirmed=false)", "not running"),
-        ("crmd: Operation my_db_monitor_0: not running (node=a, call=4, rc=7, confirmed=true)", "FoundStopped"),
+        (
+            "crmd: Operation my_db_monitor_5000: not running (node=a, call=4, rc=7, confirmed=false)",
+            "not running",
+        ),
+        (
+            "crmd: Operation my_db_monitor_0: not running (node=a, call=4, rc=7, confirmed=true)",
+            "FoundStopped",
+        ),
         ("crmd: Operation my_db_monitor_5000 (node=a, call=4, status=4, confirmed=false) Error", "error"),
         ("crmd: Result of monitor operation for my_db on a: 8 (master)", "FoundPromoted"),
         ("crmd: Result of monitor operation for my_db on a: Timed Out", "timeout None"),
         ("crmd: Action 3 (my_db_monitor_0) on a failed (target: 7 vs. rc: 0): Error", "Ok"),
         ("crmd: Action 3 (my_db_migrate_to_0) on a failed (target: 0 vs. rc: 1): Error", "error"),
         ("lrmd: my_db_monitor_5000:77 - timed out after 60000ms", "timeout Some(60000)"),
-        ("pacemaker-controld: Result of monitor operation for my_db on a: promoted (failed) (disk (sda) full) | rc=9", "disk (sda) full"),
-        ("pacemaker-controld: Result of start operation for my_db on a: Timed out after 1m30s (Process did not exit)", "timeout Some(90000)"),
-        ("pacemaker-controld: Result of start operation for my_db on a: Error occurred (no licence)", "no licence"),
+        (
+            "pacemaker-controld: Result of monitor operation for my_db on a: promoted (failed) (disk (sda) full) | rc=9",
+            "disk (sda) full",
+        ),
+        (
+            "pacemaker-controld: Result of start operation for my_db on a: Timed out after 1m30s (Process did not exit)",
+            "timeout Some(90000)",
+        ),
+        (
+            "pacemaker-controld: Result of start operation for my_db on a: Error occurred (no licence)",
+            "no licence",
+        ),
         ("pacemaker-controld: Result of stop operation for my_db on a: OK", "Ok"),
         ("pacemaker: Result of probe operation for my_db on a: Not installed", "FoundStopped"),
     ] {
@@ -47,7 +62,10 @@ fn decisions_are_read_in_the_words_of_each_release() {
         ("Move    web\t(Started a -> b)", "move web from a to b"),
         ("Start   web (b - blocked)", "start web on b, which is blocked"),
         ("* Promote    db:1     ( Slave -> Master b )", "promote db on b"),
-        ("Actions: Stop  web  (  a )  due to no quorum (blocked)", "stop web on a (no quorum), which is blocked"),
+        (
+            "Actions: Stop  web  (  a )  due to no quorum (blocked)",
+            "stop web on a (no quorum), which is blocked",
+        ),
         ("Actions: Fence (reboot) a 'web failed there'", "fence a (web failed there)"),
     ] {
         let Some(Message::Planned(change)) = read(&format!("pengine: {text}")) else { panic!("{text}") };

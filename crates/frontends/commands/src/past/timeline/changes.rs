@@ -29,7 +29,11 @@ pub(super) fn facts(entries: &[Entry], digest: &Digest, context: &Context) -> Ve
     let mut commits = BTreeMap::new();
     for (position, entry) in entries.iter().enumerate() {
         if let Message::Committed { version, program, origin } = &entry.message {
-            commits.entry(*version).or_insert(Commit { position, program, origin: if origin == "local" { &entry.host } else { origin } });
+            commits.entry(*version).or_insert(Commit {
+                position,
+                program,
+                origin: if origin == "local" { &entry.host } else { origin },
+            });
         }
     }
     // from the most detailed source to the least
@@ -50,7 +54,9 @@ pub(super) fn facts(entries: &[Entry], digest: &Digest, context: &Context) -> Ve
 
 /// Agents write time stamps with `crm_attribute`, so its changes count only if their content is known.
 fn is_tool(program: &str) -> bool {
-    Program::of(program).is_none() && ["cibadmin", "crm", "pcs", "systole"].iter().any(|it| program.starts_with(it)) && program != "crm_attribute"
+    Program::of(program).is_none()
+        && ["cibadmin", "crm", "pcs", "systole"].iter().any(|it| program.starts_with(it))
+        && program != "crm_attribute"
 }
 
 fn author(user: &str, program: &str, origin: &str) -> String {
@@ -63,27 +69,43 @@ fn unspecified(by: String) -> What {
 }
 
 /// The differences between successive inputs, at the time of their first commit. Takes out the commits that they explain.
-fn of_inputs(entries: &[Entry], digest: &Digest, commits: &mut BTreeMap<Version, Commit<'_>>, context: &Context) -> Vec<(usize, What)> {
+fn of_inputs(
+    entries: &[Entry],
+    digest: &Digest,
+    commits: &mut BTreeMap<Version, Commit<'_>>,
+    context: &Context,
+) -> Vec<(usize, What)> {
     let version = |it: &Snapshot| (it.rank.1.admin_epoch, it.rank.1.epoch);
     let (mut all, mut previous) = (Vec::new(), None);
     for (position, entry) in entries.iter().enumerate() {
         let Message::Snapshot { position: index, is_next } = entry.message else { continue };
         let now = &digest.snapshots[index];
         let [user, program, origin] = &now.author;
-        let Some(before) = previous.replace(now).filter(|it| is_next && (it.dc == now.dc || commits.is_empty())) else {
-            let is_trigger = now.rank.1.num_updates == 0 && now.input.is_some() && is_tool(program) && !commits.contains_key(&version(now));
+        let Some(before) =
+            previous.replace(now).filter(|it| is_next && (it.dc == now.dc || commits.is_empty()))
+        else {
+            let is_trigger = now.rank.1.num_updates == 0
+                && now.input.is_some()
+                && is_tool(program)
+                && !commits.contains_key(&version(now));
             all.extend(is_trigger.then(|| (position, unspecified(author(user, program, origin)))));
             continue;
         };
         let Some(differences) = differences(before, now, digest) else { continue };
-        let between = Vec::from_iter(commits.range(..=version(now)).rev().map(|it| *it.0).take_while(|it| *it > version(before)));
+        let between = Vec::from_iter(
+            commits.range(..=version(now)).rev().map(|it| *it.0).take_while(|it| *it > version(before)),
+        );
         let own = Vec::from_iter(between.iter().rev().filter_map(|it| commits.remove(it)));
         let commit = own.iter().find(|it| is_tool(it.program)).or(own.first());
         let by = match commit {
             Some(it) if it.program != program || it.origin != origin => author("", it.program, it.origin),
             _ => author(user, program, origin),
         };
-        all.extend(configured(&differences, by, context).into_iter().map(|what| (commit.map_or(position, |it| it.position), what)));
+        all.extend(
+            configured(&differences, by, context)
+                .into_iter()
+                .map(|what| (commit.map_or(position, |it| it.position), what)),
+        );
     }
     all
 }
@@ -99,7 +121,10 @@ fn differences(before: &Snapshot, after: &Snapshot, digest: &Digest) -> Option<V
 }
 
 /// The entries that do not repeat a recent one of the same message.
-fn first_reports(entries: &[Entry], is_wanted: fn(&Message) -> bool) -> impl Iterator<Item = (usize, &Entry)> {
+fn first_reports(
+    entries: &[Entry],
+    is_wanted: fn(&Message) -> bool,
+) -> impl Iterator<Item = (usize, &Entry)> {
     entries.iter().enumerate().filter(move |it| is_wanted(&it.1.message)).filter(|(position, entry)| {
         let first = near(entries, *position, ECHO, 0).iter().find(|it| it.message == entry.message);
         first.is_none_or(|it| std::ptr::eq(it, *entry))
@@ -110,7 +135,9 @@ fn of_edits(entries: &[Entry], context: &Context) -> impl Iterator<Item = (usize
     first_reports(entries, |it| matches!(it, Message::Edited(_))).flat_map(move |(position, entry)| {
         let Message::Edited(difference) = &entry.message else { return Vec::new() };
         let by = near(&entries[position..], 0, 0, AT_ONCE / 4).iter().find_map(|it| match &it.message {
-            Message::Committed { program, origin, .. } if it.host == entry.host && origin != "local" => Some(author("", program, origin)),
+            Message::Committed { program, origin, .. } if it.host == entry.host && origin != "local" => {
+                Some(author("", program, origin))
+            }
             _ => None,
         });
         let mut all = configured(std::slice::from_ref(difference), by.unwrap_or_default(), context);
@@ -128,12 +155,16 @@ fn of_status(entries: &[Entry], context: &Context) -> Vec<(usize, What)> {
     let mut values = BTreeMap::new();
     let reports = first_reports(entries, |it| matches!(it, Message::Attribute { .. } | Message::Fact(_)));
     Vec::from_iter(reports.filter_map(|(position, entry)| match &entry.message {
-        Message::Attribute { name, before, value, .. } if name != "shutdown" && !name.starts_with("last-failure-") => {
+        Message::Attribute { name, before, value, .. }
+            if name != "shutdown" && !name.starts_with("last-failure-") =>
+        {
             let known = values.insert((entry.node(), name), value);
             let before = before.as_ref().or(known).map_or("", |it| it);
             let is_new = before != value && (entry.is_logged || known != Some(value));
             let [before, value] = [before, value].map(|it| context.mask.value(name, it).into_owned());
-            is_new.then(|| (position, What::Attribute { node: entry.node().into(), name: name.clone(), before, value }))
+            is_new.then(|| {
+                (position, What::Attribute { node: entry.node().into(), name: name.clone(), before, value })
+            })
         }
         Message::Fact(what) => Some((position, (**what).clone())),
         _ => None,

@@ -42,8 +42,10 @@ impl<'e> Listed<'e> {
         for ours in snapshot.into_iter().flat_map(|it| &it.plan) {
             if let Some(position) = self.positions.get(&identity(ours)) {
                 let logged = &mut self.changes[*position];
-logged.blame = ours.blame.clone().or(logged.blame.take());
-if !ours.reason.is_empty() { logged.reason.clone_from(&ours.reason); }
+                logged.blame = ours.blame.clone().or(logged.blame.take());
+                if !ours.reason.is_empty() {
+                    logged.reason.clone_from(&ours.reason);
+                }
             }
         }
         self.changes
@@ -60,7 +62,8 @@ pub(super) fn facts(entries: &[Entry], snapshots: &[Snapshot], gaps: &[Gap]) -> 
     let lists_changes = entries.iter().any(|it| matches!(it.message, Message::Planned(_)));
     for (position, entry) in entries.iter().enumerate() {
         // an excerpt may lack the line that ends the list
-        let is_over = matches!(entry.message, Message::Began { is_by_dc: true, .. }) || entries[listed.last].time_ms + 2 * AT_ONCE < entry.time_ms;
+        let is_over = matches!(entry.message, Message::Began { is_by_dc: true, .. })
+            || entries[listed.last].time_ms + 2 * AT_ONCE < entry.time_ms;
         if is_over && !listed.changes.is_empty() {
             push(listed.last, What::Decision { input: None, changes: std::mem::take(&mut listed).changes });
         }
@@ -72,13 +75,25 @@ pub(super) fn facts(entries: &[Entry], snapshots: &[Snapshot], gaps: &[Gap]) -> 
                     Some(it) if !entry.is_logged || !lists_changes => it.plan.clone(),
                     _ => std::mem::take(&mut listed).with_reasons(snapshot),
                 };
-                snapshot.into_iter().flat_map(|it| &it.second_copies).for_each(|it| push(position, it.clone()));
-                push(position, What::Decision { input: snapshot.and_then(|it| Some(it.input.as_ref()?.name.clone())), changes });
+                snapshot
+                    .into_iter()
+                    .flat_map(|it| &it.second_copies)
+                    .for_each(|it| push(position, it.clone()));
+                push(
+                    position,
+                    What::Decision {
+                        input: snapshot.and_then(|it| Some(it.input.as_ref()?.name.clone())),
+                        changes,
+                    },
+                );
             }
             // between gaps, the operations show where services run
             Message::Snapshot { position: index, .. } => {
                 let passed = gaps.partition_point(|it| it.from_ms < entry.time_ms);
-                let input = snapshots[*index].input.as_ref().filter(|_| gaps_at_last_input.replace(passed) != Some(passed));
+                let input = snapshots[*index]
+                    .input
+                    .as_ref()
+                    .filter(|_| gaps_at_last_input.replace(passed) != Some(passed));
                 let cib = input.and_then(|it| it.read().ok());
                 cib.iter().flat_map(|it| seen(it, entry.time_ms)).for_each(|it| push(position, it));
             }
@@ -97,7 +112,9 @@ pub(super) fn facts(entries: &[Entry], snapshots: &[Snapshot], gaps: &[Gap]) -> 
 /// Where services run according to a CIB.
 pub(super) fn seen(document: &Document, time_ms: u64) -> Vec<What> {
     let now = crate::clock::LOCAL.at((time_ms / 1000).cast_signed()).into();
-    let seen = || view::incidents::seen(&view::incidents::decisions::model(&cib::Cib::from_document(document).0, now));
+    let seen = || {
+        view::incidents::seen(&view::incidents::decisions::model(&cib::Cib::from_document(document).0, now))
+    };
     cluster_types::contain_panic(seen).unwrap_or_default()
 }
 

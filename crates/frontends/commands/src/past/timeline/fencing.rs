@@ -32,9 +32,13 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs) -> Vec<Placed> {
         let (target, result) = match &entry.message {
             Message::FenceRequested { target, by } => {
                 let attempt = attempts.entry(target).or_default();
-                attempt.requested_ms = attempt.requested_ms.filter(|it| it + CONFIRMATION >= now).or(Some(now));
+                attempt.requested_ms =
+                    attempt.requested_ms.filter(|it| it + CONFIRMATION >= now).or(Some(now));
                 let reason = reason(near(entries, position, AT_ONCE, 0), target).into();
-                facts.push((position, entry.fact(What::FenceRequested { target: target.clone(), by: by.clone(), reason })));
+                facts.push((
+                    position,
+                    entry.fact(What::FenceRequested { target: target.clone(), by: by.clone(), reason }),
+                ));
                 continue;
             }
             Message::DeviceSucceeded { target, device } => {
@@ -42,7 +46,12 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs) -> Vec<Placed> {
                 continue;
             }
             // a log has the better time
-            Message::Fenced { target, .. } if !entry.is_logged && attempts.get(&**target).is_some_and(|it| it.requested_ms.is_none()) => continue,
+            Message::Fenced { target, .. }
+                if !entry.is_logged
+                    && attempts.get(&**target).is_some_and(|it| it.requested_ms.is_none()) =>
+            {
+                continue;
+            }
             Message::Fenced { target, executor } => (&**target, Ok(executor)),
             Message::ToldOfOwnFencing { executor } => (&*entry.host, Ok(executor)),
             Message::FenceFailed { target, reason } => (&**target, Err(reason)),
@@ -55,36 +64,69 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs) -> Vec<Placed> {
         }
         facts.push(match result {
             Ok(executor) => attempt.success(entries, position, runs, target, executor),
-            Err(reason) => (position, entry.fact(What::FenceFailed { target: target.into(), reason: reason.clone() })),
+            Err(reason) => {
+                (position, entry.fact(What::FenceFailed { target: target.into(), reason: reason.clone() }))
+            }
         });
         *attempt = Attempt { previous: Some((now, result.is_ok())), ..Attempt::default() };
     }
     // the log ends before the confirmation
     for (target, attempt) in &attempts {
-        let is_new = |position: usize| attempt.previous.is_none_or(|it| it.0 + ECHO < entries[position].time_ms);
-        facts.extend(attempt.device.filter(|it| is_new(it.0)).map(|(at, _)| attempt.success(entries, at, runs, target, &entries[at].host)));
+        let is_new =
+            |position: usize| attempt.previous.is_none_or(|it| it.0 + ECHO < entries[position].time_ms);
+        facts.extend(
+            attempt
+                .device
+                .filter(|it| is_new(it.0))
+                .map(|(at, _)| attempt.success(entries, at, runs, target, &entries[at].host)),
+        );
     }
     facts
 }
 
 impl Attempt<'_> {
-    fn success(&self, entries: &[Entry], confirmed: usize, runs: &Runs, target: &str, executor: &str) -> Placed {
+    fn success(
+        &self,
+        entries: &[Entry],
+        confirmed: usize,
+        runs: &Runs,
+        target: &str,
+        executor: &str,
+    ) -> Placed {
         let now = entries[confirmed].time_ms;
         let is_recent = |time_ms: &u64| time_ms + CONFIRMATION >= now;
-        let (requested_ms, device) = (self.requested_ms.filter(is_recent), self.device.filter(|it| is_recent(&entries[it.0].time_ms)));
+        let (requested_ms, device) =
+            (self.requested_ms.filter(is_recent), self.device.filter(|it| is_recent(&entries[it.0].time_ms)));
         let position = device.map_or(confirmed, |it| it.0);
-        let what = What::Fenced { target: target.into(), device: device.map_or("", |it| it.1).into(), executor: executor.into() };
+        let what = What::Fenced {
+            target: target.into(),
+            device: device.map_or("", |it| it.1).into(),
+            executor: executor.into(),
+        };
         let fact = entries[position].fact(what);
         // the target may be back before the result is known; it then outlives that
-        let is_back = |run: &&super::runs::Run| is_recent(&run.first_ms) && requested_ms.map_or(run.last_ms >= now, |it| it < run.first_ms);
-        let ended = runs.at(target, fact.time_ms).filter(is_back).and_then(|it| runs.before(target, it)).filter(|it| it.has_crashed());
+        let is_back = |run: &&super::runs::Run| {
+            is_recent(&run.first_ms) && requested_ms.map_or(run.last_ms >= now, |it| it < run.first_ms)
+        };
+        let ended = runs
+            .at(target, fact.time_ms)
+            .filter(is_back)
+            .and_then(|it| runs.before(target, it))
+            .filter(|it| it.has_crashed());
         if let Some((last_ms, next_ms)) = ended.and_then(|it| Some((it.last_ms, it.next_ms?))) {
-            let (time_ms, position) = (next_ms.saturating_sub(1), entries.partition_point(|it| it.time_ms < next_ms));
-            return (position, Fact { time_ms, earliest_ms: last_ms.max(requested_ms.unwrap_or(0)).min(time_ms), ..fact });
+            let (time_ms, position) =
+                (next_ms.saturating_sub(1), entries.partition_point(|it| it.time_ms < next_ms));
+            return (
+                position,
+                Fact { time_ms, earliest_ms: last_ms.max(requested_ms.unwrap_or(0)).min(time_ms), ..fact },
+            );
         }
         // without the request, only a lost token shows that it was off before
         let silent = || super::members::silent_since(near(entries, position, super::members::CONSENSUS, 0));
-        (position, Fact { earliest_ms: requested_ms.or_else(silent).unwrap_or(now).min(fact.earliest_ms), ..fact })
+        (
+            position,
+            Fact { earliest_ms: requested_ms.or_else(silent).unwrap_or(now).min(fact.earliest_ms), ..fact },
+        )
     }
 }
 

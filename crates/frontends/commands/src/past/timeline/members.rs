@@ -36,7 +36,15 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs, sides: &Sides, fencing: &[Pl
         What::Fenced { target, .. } => Some((*position, target)),
         _ => None,
     }));
-    let mut members = Members { entries, runs, sides, position: 0, states: BTreeMap::new(), started: BTreeMap::new(), facts: Vec::new() };
+    let mut members = Members {
+        entries,
+        runs,
+        sides,
+        position: 0,
+        states: BTreeMap::new(),
+        started: BTreeMap::new(),
+        facts: Vec::new(),
+    };
     for (position, entry) in entries.iter().enumerate() {
         members.position = position;
         fenced.get(&position).into_iter().for_each(|it| members.set(it, State::Out));
@@ -48,8 +56,14 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs, sides: &Sides, fencing: &[Pl
 /// The losses of the token that have led to the last of these entries, newest first.
 fn token_losses(before: &[Entry]) -> impl Iterator<Item = &Entry> {
     let now = before.last().map_or(0, |it| it.time_ms);
-    let is_earlier_ring = move |it: &Entry| matches!(it.message, Message::Ring { .. } | Message::Gone(_)) && it.time_ms + AT_ONCE < now;
-    before.iter().rev().take_while(move |it| !is_earlier_ring(it)).filter(|it| matches!(it.message, Message::TokenLost { .. }))
+    let is_earlier_ring = move |it: &Entry| {
+        matches!(it.message, Message::Ring { .. } | Message::Gone(_)) && it.time_ms + AT_ONCE < now
+    };
+    before
+        .iter()
+        .rev()
+        .take_while(move |it| !is_earlier_ring(it))
+        .filter(|it| matches!(it.message, Message::TokenLost { .. }))
 }
 
 fn last_token(entry: &Entry) -> Option<u64> {
@@ -79,11 +93,23 @@ impl<'e> Members<'e> {
             Message::Member(_) if node != host || !entry.is_logged => self.meet(host, node),
             Message::Follows | Message::Elected if self.state(host) == Some(State::Out) => self.join(host),
             Message::Gone(_) => self.part(node),
-            Message::PeerGone(_) if self.state(node) == Some(State::Leaving) || self.is_unannounced() || self.is_unclean(node) => self.part(node),
+            Message::PeerGone(_)
+                if self.state(node) == Some(State::Leaving)
+                    || self.is_unannounced()
+                    || self.is_unclean(node) =>
+            {
+                self.part(node)
+            }
             Message::Ring { joined, left, .. } => self.ring(joined, left),
-            Message::Quorum(has) if *has || self.state(host).is_none_or(|it| it == State::Member) => self.push(What::Quorum(*has)),
+            Message::Quorum(has) if *has || self.state(host).is_none_or(|it| it == State::Member) => {
+                self.push(What::Quorum(*has))
+            }
             // the connection to a remote node has its name
-            Message::Began { key, .. } if key.action == "stop" && self.state(&key.resource) != Some(State::Out) => self.set(&key.resource, State::Leaving),
+            Message::Began { key, .. }
+                if key.action == "stop" && self.state(&key.resource) != Some(State::Out) =>
+            {
+                self.set(&key.resource, State::Leaving)
+            }
             other if other.is_shutdown_request() => self.request_shutdown(node),
             other => other.unclean().into_iter().for_each(|it| self.lose(it, self.loss(it))),
         }
@@ -115,7 +141,9 @@ impl<'e> Members<'e> {
         let Some(run) = self.runs.at(node, entry.time_ms).filter(|it| it.has_start) else { return };
         let previous = self.runs.before(node, run);
         let has_crashed = previous.is_some_and(Run::has_crashed);
-        if !has_crashed && entry.message != Message::Started || self.started.insert(node, run.first_ms) == Some(run.first_ms) {
+        if !has_crashed && entry.message != Message::Started
+            || self.started.insert(node, run.first_ms) == Some(run.first_ms)
+        {
             return;
         }
         if self.state(node) == Some(State::Leaving) && !has_crashed {
@@ -124,14 +152,17 @@ impl<'e> Members<'e> {
         let last_seen_ms = previous.map(|it| {
             // it answered until another node lost the token
             let mut silence = between(self.entries, it.last_ms, run.first_ms).iter().filter(|_| has_crashed);
-            let first = silence.find(|it| matches!(it.message, Message::TokenLost { .. } | Message::Gone(_) | Message::CorosyncStarted));
+            let first = silence.find(|it| {
+                matches!(it.message, Message::TokenLost { .. } | Message::Gone(_) | Message::CorosyncStarted)
+            });
             first.and_then(last_token).unwrap_or(0).max(it.last_ms)
         });
         self.set(node, State::Out);
         self.push(What::Started(Start {
             node: node.into(),
             has_rebooted: run.has_booted.then_some(true),
-            was_clean: previous.and_then(|it| (has_crashed || it.shutdown_ms.is_some()).then_some(!has_crashed)),
+            was_clean: previous
+                .and_then(|it| (has_crashed || it.shutdown_ms.is_some()).then_some(!has_crashed)),
             last_seen_ms,
             down_ms: run.has_booted.then_some(run.first_ms),
         }));
@@ -142,7 +173,8 @@ impl<'e> Members<'e> {
         if self.state(host) == Some(State::Out) {
             self.join(host);
         }
-        let is_new = self.states.get(host).is_some_and(|it| it.0 == State::Out || it.1 + AT_ONCE >= self.now());
+        let is_new =
+            self.states.get(host).is_some_and(|it| it.0 == State::Out || it.1 + AT_ONCE >= self.now());
         match self.state(node) {
             None if is_new => self.set(node, State::Member),
             None | Some(State::Out) => self.join(node),
@@ -154,7 +186,8 @@ impl<'e> Members<'e> {
     /// A node that is back before its fencing is confirmed is not admitted.
     fn join(&mut self, node: &str) {
         let mut later = self.around(0, AT_ONCE / 2).iter().filter(|it| it.is_logged);
-        let is_refused = later.any(|it| matches!(&it.message, Message::Fenced { target, .. } if target == node));
+        let is_refused =
+            later.any(|it| matches!(&it.message, Message::Fenced { target, .. } if target == node));
         if !is_refused {
             self.set(node, State::Member);
             self.push(What::Joined { node: node.into() });
@@ -169,7 +202,8 @@ impl<'e> Members<'e> {
     }
 
     fn is_unannounced(&self) -> bool {
-        self.around(AT_ONCE, 0).iter().any(|it| it.message == Message::Unannounced) || token_losses(self.around(CONSENSUS, 0)).next().is_some()
+        self.around(AT_ONCE, 0).iter().any(|it| it.message == Message::Unannounced)
+            || token_losses(self.around(CONSENSUS, 0)).next().is_some()
     }
 
     fn is_unclean(&self, node: &str) -> bool {
@@ -181,8 +215,14 @@ impl<'e> Members<'e> {
         if self.state(node) == Some(State::Out) {
             return;
         }
-        let is_announced = self.around(AT_ONCE, AT_ONCE).iter().any(|it| matches!(&it.message, Message::Leaving(it) if it == node));
-        match (is_announced || self.state(node) == Some(State::Leaving)) && !self.is_unannounced() && !self.is_unclean(node) {
+        let is_announced = self
+            .around(AT_ONCE, AT_ONCE)
+            .iter()
+            .any(|it| matches!(&it.message, Message::Leaving(it) if it == node));
+        match (is_announced || self.state(node) == Some(State::Leaving))
+            && !self.is_unannounced()
+            && !self.is_unclean(node)
+        {
             true => self.leave(node),
             false => self.lose(node, self.loss(node)),
         }
@@ -203,7 +243,9 @@ impl<'e> Members<'e> {
         let last_seen_ms = match how {
             Loss::CorosyncEnded | Loss::DaemonEnded => own,
             Loss::Paused { from_ms, .. } => Some(from_ms),
-            Loss::Down => silent_since(self.around(CONSENSUS, 0)).or(own.filter(|it| it + CONSENSUS >= self.now())),
+            Loss::Down => {
+                silent_since(self.around(CONSENSUS, 0)).or(own.filter(|it| it + CONSENSUS >= self.now()))
+            }
             _ => silent_since(self.around(CONSENSUS, 0)),
         };
         self.set(node, State::Out);

@@ -37,16 +37,19 @@ pub(super) fn reconstruct(report: &Report, last: Option<(&Document, i64)>, is_li
     let (mut context, mut unknown) = (context(&digest, last), Vec::new());
     let mask = context.mask.clone();
     let mut evidence = Evidence::new(last.map(|it| it.0), &mask);
-    let (mut entries, hosts) = logs::read(report, &digest, last.map(|it| it.1), &mut evidence, &mut context, &mut unknown);
+    let (mut entries, hosts) =
+        logs::read(report, &digest, last.map(|it| it.1), &mut evidence, &mut context, &mut unknown);
     let runs = Runs::of(&entries);
-    let last = last.filter(|it| report::has_status(it.0)).map(|it| (it.0, time_of_cib(it, is_live, &entries, &digest)));
+    let last = last
+        .filter(|it| report::has_status(it.0))
+        .map(|it| (it.0, time_of_cib(it, is_live, &entries, &digest)));
     snapshots::add(&mut entries, &mut digest, last.map(|it| it.1), &runs, &hosts, &context);
     let nodes = nodes(&entries, &digest, &runs);
     let sides = sides::separate(&mut entries, &runs, nodes.len());
 
     context.precision_ms = hosts.precision_ms;
     context.end_ms = entries.last().map(|it| it.time_ms).max(last.map(|it| it.1)).unwrap_or(0);
-    
+
     let gaps = coverage::gaps(&entries, &runs, &sides, &nodes, context.end_ms);
     let fencing = fencing::facts(&entries, &runs);
     let mut placed = members::facts(&entries, &runs, &sides, &fencing);
@@ -57,11 +60,17 @@ pub(super) fn reconstruct(report: &Report, last: Option<(&Document, i64)>, is_li
     unknown.extend(missing(&digest, &runs, &nodes));
     drop(entries);
 
-    let seen = last.into_iter().flat_map(|(cib, time_ms)| decisions::seen(cib, time_ms).into_iter().map(move |it| Fact::at(time_ms, it)));
+    let seen = last.into_iter().flat_map(|(cib, time_ms)| {
+        decisions::seen(cib, time_ms).into_iter().map(move |it| Fact::at(time_ms, it))
+    });
     placed.extend(seen.map(|it| (usize::MAX, it)));
     placed.sort_by_cached_key(|(position, fact)| (fact.time_ms, *position));
     let facts = Vec::from_iter(placed.into_iter().map(|it| it.1));
-    let quotes = evidence.quotes(&facts, |host, stamp| (hosts.node(host).to_owned(), hosts.time_ms(host, stamp)), &mut unknown);
+    let quotes = evidence.quotes(
+        &facts,
+        |host, stamp| (hosts.node(host).to_owned(), hosts.time_ms(host, stamp)),
+        &mut unknown,
+    );
     let mut past = Past::of_record(Record { facts, gaps, quotes }, context);
     past.unknown.extend(unknown);
     past.inputs = digest.snapshots.into_iter().filter_map(|it| it.input).collect();
@@ -82,7 +91,8 @@ fn time_of_cib((cib, time): (&Document, i64), is_live: bool, entries: &[Entry], 
     let inputs = digest.snapshots.iter().filter(|it| it.input.is_some()).map(|it| it.rank.0.unsigned_abs());
     let recorded = inputs.chain(digest.operations.values().map(|it| it.ended)).max().map(end_of);
     let newest = recorded.max(entries.last().map(|it| it.time_ms));
-    end_of(time.unsigned_abs()).min(newest.filter(|_| !is_live && report::date(cib).is_none()).unwrap_or(u64::MAX))
+    end_of(time.unsigned_abs())
+        .min(newest.filter(|_| !is_live && report::date(cib).is_none()).unwrap_or(u64::MAX))
 }
 
 /// The nodes that can be DC, as far as the source names them.
@@ -97,11 +107,15 @@ fn nodes(entries: &[Entry], digest: &Digest, runs: &Runs) -> BTreeSet<String> {
 fn missing(digest: &Digest, runs: &Runs, nodes: &BTreeSet<String>) -> impl Iterator<Item = String> {
     let silent = Vec::from_iter(nodes.iter().map(String::as_str).filter(|it| runs.span(it).is_none()));
     let logs = match runs.nodes().next() {
-        None if digest.snapshots.is_empty() => Some("what the cluster did: there is neither a log of Pacemaker nor a scheduler input".to_owned()),
+        None if digest.snapshots.is_empty() => {
+            Some("what the cluster did: there is neither a log of Pacemaker nor a scheduler input".to_owned())
+        }
         None => Some("how fencing went, and whether a lost node kept running: there are no logs".to_owned()),
         Some(_) => (!silent.is_empty()).then(|| format!("what {} logged", silent.join(", "))),
     };
     let unreadable = digest.unreadable.first();
-    logs.into_iter().chain(unreadable.map(|it| format!("what {} unreadable scheduler inputs contain ({it})", digest.unreadable.len())))
+    logs.into_iter().chain(
+        unreadable
+            .map(|it| format!("what {} unreadable scheduler inputs contain ({it})", digest.unreadable.len())),
+    )
 }
-

@@ -45,7 +45,13 @@ struct Operations<'e> {
 }
 
 pub(super) fn facts(entries: &[Entry], mask: &Mask, unknown: &mut Vec<String>) -> Vec<Placed> {
-    let mut all = Operations { entries, done: Vec::new(), index: BTreeMap::new(), pending: BTreeMap::new(), unmonitored: BTreeMap::new() };
+    let mut all = Operations {
+        entries,
+        done: Vec::new(),
+        index: BTreeMap::new(),
+        pending: BTreeMap::new(),
+        unmonitored: BTreeMap::new(),
+    };
     entries.iter().enumerate().for_each(|(position, entry)| all.read(position, entry));
     // the less exact witnesses only add what the better ones lack
     let reports = |witness| {
@@ -56,11 +62,18 @@ pub(super) fn facts(entries: &[Entry], mask: &Mask, unknown: &mut Vec<String>) -
     };
     reports(Witness::History).for_each(|(position, it)| all.add_recorded(position, it));
     reports(Witness::Scheduler).for_each(|(position, it)| all.add_recalled(position, it));
-    let undated = BTreeMap::from_iter(reports(Witness::Scheduler).filter(|it| !all.has_failed(it.1, u64::MAX)).map(|it| (subject(it.1), &it.1.operation)));
+    let undated = BTreeMap::from_iter(
+        reports(Witness::Scheduler)
+            .filter(|it| !all.has_failed(it.1, u64::MAX))
+            .map(|it| (subject(it.1), &it.1.operation)),
+    );
     unknown.extend(undated.into_values().take(MAX_UNDATED).filter_map(|it| {
         let Outcome::Failed(Failure { reason, has_timed_out, .. }) = &it.outcome else { return None };
         let reason = if *has_timed_out { "timed out".to_owned() } else { mask.text(reason) };
-        Some(format!("when {} failed on {} ({}: {reason}): the log only mentions that afterwards", it.resource, it.node, it.action))
+        Some(format!(
+            "when {} failed on {} ({}: {reason}): the log only mentions that afterwards",
+            it.resource, it.node, it.action
+        ))
     }));
     Vec::from_iter(all.done.into_iter().map(|Done { position, earliest_ms, result }| {
         (position, Fact { earliest_ms, ..entries[position].fact(What::Operation(result.operation)) })
@@ -75,11 +88,15 @@ impl<'e> Operations<'e> {
     fn read(&mut self, position: usize, entry: &'e Entry) {
         let node = entry.node();
         match &entry.message {
-            Message::Began { key, is_by_dc, .. } => self.begin(node, Pending { position, key, is_by_dc: *is_by_dc }),
-            Message::Result(it) if !matches!(it.witness, Witness::History | Witness::Scheduler) => self.end(position, it),
-            Message::Attribute { name, value, .. } if entry.is_logged => {
-                results::counted(node, name, value).into_iter().for_each(|it| self.add(position, entry.time_ms, it))
+            Message::Began { key, is_by_dc, .. } => {
+                self.begin(node, Pending { position, key, is_by_dc: *is_by_dc })
             }
+            Message::Result(it) if !matches!(it.witness, Witness::History | Witness::Scheduler) => {
+                self.end(position, it)
+            }
+            Message::Attribute { name, value, .. } if entry.is_logged => results::counted(node, name, value)
+                .into_iter()
+                .for_each(|it| self.add(position, entry.time_ms, it)),
             Message::Cancelled(key) => _ = self.unmonitored.insert((&key.resource, node), entry.time_ms),
             Message::TransitionDone => {
                 let mut all = Vec::from_iter(std::mem::take(&mut self.pending));
@@ -87,24 +104,36 @@ impl<'e> Operations<'e> {
                 all.into_iter().for_each(|((_, node), it)| self.assume_success(position, node, &it));
             }
             Message::ResultMissing | Message::Elected => self.pending.retain(|_, it| !it.is_by_dc),
-            Message::Gone(_) | Message::Fenced { .. } | Message::Started => self.pending.retain(|it, _| it.1 != node),
+            Message::Gone(_) | Message::Fenced { .. } | Message::Started => {
+                self.pending.retain(|it, _| it.1 != node)
+            }
             _ => {}
         }
     }
 
     fn begin(&mut self, node: &'e str, new: Pending<'e>) {
         let resource = &*new.key.resource;
-        if !new.is_by_dc && self.pending.get(&(resource, node)).is_some_and(|it| it.key.action == new.key.action) {
+        if !new.is_by_dc
+            && self.pending.get(&(resource, node)).is_some_and(|it| it.key.action == new.key.action)
+        {
             return;
         }
         // the DC waits for these before it dispatches the new one
         let is_awaited = |on: &str, old: &Key| match on == node {
             true => old.action != new.key.action,
-            false => matches!((old.action, new.key.action), ("stop", "start") | ("demote", "promote") | ("migrate_to", "migrate_from")),
+            false => matches!(
+                (old.action, new.key.action),
+                ("stop", "start") | ("demote", "promote") | ("migrate_to", "migrate_from")
+            ),
         };
         let same = self.pending.range((resource, "")..).take_while(|it| it.0.0 == resource);
-        for key in Vec::from_iter(same.filter(|it| new.is_by_dc && is_awaited(it.0.1, it.1.key)).map(|it| *it.0)) {
-            self.pending.remove(&key).into_iter().for_each(|it| self.assume_success(new.position, key.1, &it));
+        for key in
+            Vec::from_iter(same.filter(|it| new.is_by_dc && is_awaited(it.0.1, it.1.key)).map(|it| *it.0))
+        {
+            self.pending
+                .remove(&key)
+                .into_iter()
+                .for_each(|it| self.assume_success(new.position, key.1, &it));
         }
         self.pending.insert((resource, node), new);
     }
@@ -113,7 +142,8 @@ impl<'e> Operations<'e> {
     fn assume_success(&mut self, position: usize, node: &str, pending: &Pending<'_>) {
         let Entry { time_ms: began_ms, ref host, .. } = self.entries[pending.position];
         if pending.is_by_dc && pending.key.action != "monitor" && **host != *node {
-            let operation = Operation { began_ms: Some(began_ms), ..pending.key.clone().operation(node, Outcome::Ok) };
+            let operation =
+                Operation { began_ms: Some(began_ms), ..pending.key.clone().operation(node, Outcome::Ok) };
             self.add(position, began_ms, Reported { witness: Witness::Dc, operation, call: None });
         }
     }
@@ -131,9 +161,14 @@ impl<'e> Operations<'e> {
         if let Outcome::Failed(failure) = &mut operation.outcome {
             // nothing has checked it since then, as in maintenance mode
             operation.began_ms = cancelled_ms.or(operation.began_ms);
-            let mut before = near(self.entries, position, ECHO, 0).iter().rev().filter(|it| *it.host == *key.1);
+            let mut before =
+                near(self.entries, position, ECHO, 0).iter().rev().filter(|it| *it.host == *key.1);
             let reason = before.find_map(|it| match &it.message {
-                Message::ExitReason { key: of, reason } if of.resource == key.0 && of.action == operation.action => Some(reason),
+                Message::ExitReason { key: of, reason }
+                    if of.resource == key.0 && of.action == operation.action =>
+                {
+                    Some(reason)
+                }
                 _ => None,
             });
             reason.into_iter().for_each(|it| failure.reason.clone_from(it));
@@ -167,13 +202,19 @@ impl<'e> Operations<'e> {
         let entry = &self.entries[position];
         let began_ms = result.operation.began_ms.unwrap_or(entry.earliest_ms);
         // releases differ in whether the history has the beginning or the end
-        let (from_ms, to_ms) = (began_ms.saturating_sub(AT_ONCE), entry.time_ms + entry.earliest_ms.saturating_sub(began_ms) + AT_ONCE);
+        let (from_ms, to_ms) = (
+            began_ms.saturating_sub(AT_ONCE),
+            entry.time_ms + entry.earliest_ms.saturating_sub(began_ms) + AT_ONCE,
+        );
         let is_same = |known: &Done| match known.result.call {
             Some(call) => result.call == Some(call),
             None => known.earliest_ms <= to_ms && from_ms <= self.entries[known.position].time_ms,
         };
-        let same = self.similar(result, from_ms.saturating_sub(DISAGREEMENT), to_ms + DISAGREEMENT).filter(|it| is_same(&self.done[*it]));
-        match same.min_by_key(|it| self.entries[self.done[*it].position].time_ms.abs_diff(entry.earliest_ms)) {
+        let same = self
+            .similar(result, from_ms.saturating_sub(DISAGREEMENT), to_ms + DISAGREEMENT)
+            .filter(|it| is_same(&self.done[*it]));
+        match same.min_by_key(|it| self.entries[self.done[*it].position].time_ms.abs_diff(entry.earliest_ms))
+        {
             Some(known) => complete(&mut self.done[known].result, result),
             None => self.insert(Done { position, earliest_ms: entry.earliest_ms, result: result.clone() }),
         }
@@ -193,13 +234,17 @@ impl<'e> Operations<'e> {
         };
         let is_new = || {
             let mut later = near(self.entries, position, 0, AT_ONCE).iter();
-            later.any(|it| matches!(&it.message, Message::Planned(it) if it.from == operation.node && reacts(it)))
+            later.any(
+                |it| matches!(&it.message, Message::Planned(it) if it.from == operation.node && reacts(it)),
+            )
         };
         // an old failure is repeated beside a new one of another action
         let is_explained = || {
             ["monitor", "start", "stop", "promote", "demote"].iter().any(|action| {
                 let key = ((operation.resource.clone(), operation.node.clone(), (*action).to_owned()), true);
-                self.index.get(&key).is_some_and(|it| it.range(now.saturating_sub(ECHO)..=now + AT_ONCE).next().is_some())
+                self.index
+                    .get(&key)
+                    .is_some_and(|it| it.range(now.saturating_sub(ECHO)..=now + AT_ONCE).next().is_some())
             })
         };
         let recent = self.similar(result, now.saturating_sub(ECHO), now + AT_ONCE).next();
@@ -234,7 +279,9 @@ fn complete(known: &mut Reported, other: &Reported) {
         known.timeout_ms = known.timeout_ms.or(other.timeout_ms);
         known.has_timed_out |= other.has_timed_out;
         known.was_promoted |= other.was_promoted;
-        if known.reason.is_empty() || results::is_generic(&known.reason) && !results::is_generic(&other.reason) {
+        if known.reason.is_empty()
+            || results::is_generic(&known.reason) && !results::is_generic(&other.reason)
+        {
             known.reason.clone_from(&other.reason);
         }
         // the DC calls a timeout an error

@@ -47,7 +47,9 @@ impl Run {
 
     fn is_ended_by(&self, layer: Layer, entry: &Entry) -> bool {
         match entry.message {
-            Message::Booted { within_ms } => !self.has_start || self.first_ms + within_ms.max(DISORDER) <= entry.time_ms,
+            Message::Booted { within_ms } => {
+                !self.has_start || self.first_ms + within_ms.max(DISORDER) <= entry.time_ms
+            }
             _ => layer <= self.layer.0 && self.layer.1 + DISORDER < entry.time_ms,
         }
     }
@@ -92,7 +94,9 @@ impl Runs {
         if matches!(entry.message, Message::Stopped | Message::CorosyncStopped) {
             run.shutdown_ms.get_or_insert(now);
         }
-        if let Some(first) = self.spans.get(&entry.host).map(|it| *it.start()).or((layer == Layer::Pacemaker).then_some(now)) {
+        if let Some(first) =
+            self.spans.get(&entry.host).map(|it| *it.start()).or((layer == Layer::Pacemaker).then_some(now))
+        {
             self.spans.insert(entry.host.clone(), first..=now);
         }
     }
@@ -126,7 +130,13 @@ fn layer(message: &Message) -> (Layer, bool) {
     use Message::*;
     let layer = match message {
         HostAlive | Booted { .. } => Layer::Host,
-        CorosyncStarted | CorosyncStopped | CorosyncDied | Paused { .. } | TokenLost { .. } | Ring { .. } | Unannounced => Layer::Corosync,
+        CorosyncStarted
+        | CorosyncStopped
+        | CorosyncDied
+        | Paused { .. }
+        | TokenLost { .. }
+        | Ring { .. }
+        | Unannounced => Layer::Corosync,
         _ => Layer::Pacemaker,
     };
     (layer, matches!(message, Booted { .. } | CorosyncStarted | Started))

@@ -38,7 +38,10 @@ impl Sides {
     }
 
     fn set_apart(&mut self, node: &str, noticed_ms: u64, until: u64, how: Loss) {
-        self.apart.entry(node.to_owned()).or_default().insert(noticed_ms.saturating_sub(AT_ONCE), (until, how));
+        self.apart
+            .entry(node.to_owned())
+            .or_default()
+            .insert(noticed_ms.saturating_sub(AT_ONCE), (until, how));
     }
 }
 
@@ -62,10 +65,17 @@ pub(super) fn separate(entries: &mut Vec<Entry>, runs: &Runs, size: usize) -> Si
     let mut sides = Sides::default();
     for entry in &*entries {
         if let Message::Paused { length_ms } = entry.message {
-            sides.paused.entry(entry.host.to_string()).or_default().insert(entry.time_ms.saturating_sub(length_ms), entry.time_ms);
+            sides
+                .paused
+                .entry(entry.host.to_string())
+                .or_default()
+                .insert(entry.time_ms.saturating_sub(length_ms), entry.time_ms);
         }
     }
-    let seen = Sightings { times: entries.iter().filter_map(|it| Some((sighting(it)?, it.time_ms))).collect(), runs };
+    let seen = Sightings {
+        times: entries.iter().filter_map(|it| Some((sighting(it)?, it.time_ms))).collect(),
+        runs,
+    };
     let losses = || entries.iter().enumerate().filter_map(|(position, it)| Some((position, it, lost(it)?)));
     for (_, entry, node) in losses() {
         seen.note_split(&entry.host, node, entry.time_ms, &mut sides);
@@ -73,7 +83,9 @@ pub(super) fn separate(entries: &mut Vec<Entry>, runs: &Runs, size: usize) -> Si
     let mut isolated = Vec::new();
     for (position, entry, _) in losses() {
         if sides.apart(&entry.host, entry.time_ms).is_none() {
-            if let Some(until) = seen.isolation(entry, near(entries, position, AT_ONCE, AT_ONCE), size, &sides) {
+            if let Some(until) =
+                seen.isolation(entry, near(entries, position, AT_ONCE, AT_ONCE), size, &sides)
+            {
                 sides.set_apart(&entry.host, entry.time_ms, until, Loss::Isolated);
                 isolated.push(position);
             }
@@ -94,7 +106,14 @@ fn keep_own(entry: &mut Entry) -> bool {
         Began { is_by_dc, .. } => !*is_by_dc,
         Unclean(_) => is_own,
         Fenced { .. } => entry.is_logged,
-        Gone(_) | PeerGone(_) | Ring { .. } | Quorum(false) | Election | Follows | DcIs(_) | Snapshot { .. } => false,
+        Gone(_)
+        | PeerGone(_)
+        | Ring { .. }
+        | Quorum(false)
+        | Election
+        | Follows
+        | DcIs(_)
+        | Snapshot { .. } => false,
         FenceRequested { .. } | FenceFailed { .. } | Attribute { .. } => false,
         other => !other.is_of_dc(),
     }
@@ -113,7 +132,9 @@ fn sighting(entry: &Entry) -> Option<Sighting<'_>> {
     match &entry.message {
         Message::Member(node) => Some(Sighting::Member { by, node }),
         Message::Quorum(false) => Some(Sighting::NoQuorum(by)),
-        Message::Fenced { .. } | Message::DeviceSucceeded { .. } if entry.is_logged => Some(Sighting::Fenced(entry.node())),
+        Message::Fenced { .. } | Message::DeviceSucceeded { .. } if entry.is_logged => {
+            Some(Sighting::Fenced(entry.node()))
+        }
         Message::Calculated { .. } => Some(Sighting::Decides(by)),
         other if other.is_shutdown_request() => Some(Sighting::Leaving(entry.node())),
         _ => lost(entry).map(|node| Sighting::Lost { by, node }),
@@ -143,17 +164,29 @@ impl<'e> Sightings<'e> {
         if [one, other].iter().any(|it| sides.apart(it, now).is_some()) {
             return;
         }
-        let awake = if let Some(Loss::Paused { to_ms, .. }) = sides.pause(other, now) { to_ms.max(now) } else { now };
-        let latest = (awake + MUTUAL).min(self.run_end(other, now)).min(self.reunion(one, other, now).saturating_add(AT_ONCE));
+        let awake =
+            if let Some(Loss::Paused { to_ms, .. }) = sides.pause(other, now) { to_ms.max(now) } else { now };
+        let latest = (awake + MUTUAL)
+            .min(self.run_end(other, now))
+            .min(self.reunion(one, other, now).saturating_add(AT_ONCE));
         let Some(noticed) = self.first(Sighting::Lost { by: other, node: one }, now, latest) else { return };
         let strength = |node| {
             let fenced = self.first(Sighting::Fenced(node), now, now + RACE).unwrap_or(u64::MAX);
             let decides = self.first(Sighting::Decides(node), now + MUTUAL, u64::MAX).unwrap_or(u64::MAX);
             let end = self.run_end(node, now).min(now + RACE);
-            (fenced, sides.pause(node, now).is_none(), !self.lacks_quorum(node, now), end, std::cmp::Reverse(decides))
+            (
+                fenced,
+                sides.pause(node, now).is_none(),
+                !self.lacks_quorum(node, now),
+                end,
+                std::cmp::Reverse(decides),
+            )
         };
         let (winner, loser) = if strength(one) >= strength(other) { (one, other) } else { (other, one) };
-        let until = self.reunion(winner, loser, now).min(self.reunion(loser, winner, now)).min(self.run_end(winner, now));
+        let until = self
+            .reunion(winner, loser, now)
+            .min(self.reunion(loser, winner, now))
+            .min(self.run_end(winner, now));
         sides.set_apart(loser, now, until.max(noticed + AT_ONCE / 2), Loss::CutOff);
     }
 
@@ -171,7 +204,9 @@ impl<'e> Sightings<'e> {
         };
         let lacks_quorum = self.lacks_quorum(node, now);
         let was_reset = run.has_crashed() && run.last_ms <= now + RACE && end <= reunion;
-        let is_alone = sides.pause(node, now).is_some() || lacks_quorum && peers.len() > 1 || was_reset && (lacks_quorum || size <= 2);
+        let is_alone = sides.pause(node, now).is_some()
+            || lacks_quorum && peers.len() > 1
+            || was_reset && (lacks_quorum || size <= 2);
         (is_alone && !peers.iter().any(is_explained)).then(|| reunion.min(end).max(now + AT_ONCE / 2))
     }
 }

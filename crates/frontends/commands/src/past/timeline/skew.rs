@@ -35,14 +35,17 @@ pub(super) fn ahead(entries: &[Entry]) -> BTreeMap<Rc<str>, i64> {
 }
 
 pub(super) fn warning(node: &str, ahead_ms: i64) -> String {
-    let (length, side) = (view::preview::duration(ahead_ms.unsigned_abs()), if ahead_ms > 0 { "ahead" } else { "behind" });
+    let (length, side) =
+        (view::preview::duration(ahead_ms.unsigned_abs()), if ahead_ms > 0 { "ahead" } else { "behind" });
     format!("which clock is right: that of {node} was {length} {side}, and its times were corrected by that")
 }
 
 fn shared(message: &Message) -> Option<String> {
     match message {
         Message::Ring { id, .. } => Some(format!("ring {id}")),
-        Message::Attribute { node, name, before: Some(before), value } => Some(format!("{node} {name} {before} {value}")),
+        Message::Attribute { node, name, before: Some(before), value } => {
+            Some(format!("{node} {name} {before} {value}"))
+        }
         Message::Committed { version, program, origin } => Some(format!("{version:?} {program} {origin}")),
         Message::Fenced { target, executor } => Some(format!("fenced {target} {executor}")),
         Message::Gone(node) => Some(format!("gone {node}")),

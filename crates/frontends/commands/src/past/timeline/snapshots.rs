@@ -29,11 +29,21 @@ struct Moment<'d> {
 }
 
 /// `last_ms`: the time of the CIB at the end of the source.
-pub(super) fn add(entries: &mut Vec<Entry>, digest: &mut Digest, last_ms: Option<u64>, runs: &Runs, hosts: &Hosts, context: &Context) {
+pub(super) fn add(
+    entries: &mut Vec<Entry>,
+    digest: &mut Digest,
+    last_ms: Option<u64>,
+    runs: &Runs,
+    hosts: &Hosts,
+    context: &Context,
+) {
     let mut history: BTreeMap<Rank, Vec<Recorded>> = BTreeMap::new();
-    std::mem::take(&mut digest.operations).into_values().for_each(|it| history.entry(it.rank).or_default().push(it));
+    std::mem::take(&mut digest.operations)
+        .into_values()
+        .for_each(|it| history.entry(it.rank).or_default().push(it));
     let moments = moments(entries, &digest.snapshots, last_ms, hosts);
-    let logs_attributes = entries.iter().any(|it| matches!(it.message, Message::Attribute { before: Some(_), .. }));
+    let logs_attributes =
+        entries.iter().any(|it| matches!(it.message, Message::Attribute { before: Some(_), .. }));
     let mut added = Vec::new();
     for (position, now) in moments.iter().enumerate() {
         let before = position.checked_sub(1).map(|it| moments[it]);
@@ -63,11 +73,17 @@ pub(super) fn add(entries: &mut Vec<Entry>, digest: &mut Digest, last_ms: Option
 }
 
 /// An input has the time of the line about it, which gets its position, or else the end of its second.
-fn moments<'d>(entries: &mut [Entry], snapshots: &'d [Snapshot], last_ms: Option<u64>, hosts: &Hosts) -> Vec<Moment<'d>> {
-    let lines = BTreeSet::from_iter(entries.iter().enumerate().filter_map(|(position, it)| match &it.message {
-        Message::Calculated { input, .. } => Some((input.clone(), it.time_ms, position)),
-        _ => None,
-    }));
+fn moments<'d>(
+    entries: &mut [Entry],
+    snapshots: &'d [Snapshot],
+    last_ms: Option<u64>,
+    hosts: &Hosts,
+) -> Vec<Moment<'d>> {
+    let lines =
+        BTreeSet::from_iter(entries.iter().enumerate().filter_map(|(position, it)| match &it.message {
+            Message::Calculated { input, .. } => Some((input.clone(), it.time_ms, position)),
+            _ => None,
+        }));
     let mut all: Vec<Moment<'d>> = Vec::new();
     for (index, snapshot) in snapshots.iter().enumerate() {
         let after = all.last().map_or(0, |it| it.time_ms + 1);
@@ -79,12 +95,17 @@ fn moments<'d>(entries: &mut [Entry], snapshots: &'d [Snapshot], last_ms: Option
         let key = |time_ms| (input.name.clone(), time_ms, 0);
         let same = lines.range(key(second.saturating_sub(DISAGREEMENT))..key(second + DISAGREEMENT));
         // each node numbers its own files
-        let is_own = |host: &str| host == snapshot.dc || snapshot.dc.is_empty() || !snapshot.nodes.contains_key(host);
+        let is_own =
+            |host: &str| host == snapshot.dc || snapshot.dc.is_empty() || !snapshot.nodes.contains_key(host);
         let line = same.filter(|it| is_own(&entries[it.2].host)).min_by_key(|it| it.1.abs_diff(second));
         if let Some(Message::Calculated { snapshot, .. }) = line.map(|it| &mut entries[it.2].message) {
             *snapshot = Some(index);
         }
-        all.push(Moment { snapshot, time_ms: line.map_or((second + 999).max(after), |it| it.1), is_logged: line.is_some() });
+        all.push(Moment {
+            snapshot,
+            time_ms: line.map_or((second + 999).max(after), |it| it.1),
+            is_logged: line.is_some(),
+        });
     }
     all
 }
@@ -92,7 +113,13 @@ fn moments<'d>(entries: &mut [Entry], snapshots: &'d [Snapshot], last_ms: Option
 impl Moment<'_> {
     fn entry(&self, message: Message) -> Entry {
         let earliest_ms = self.time_ms.saturating_sub(if self.is_logged { 0 } else { 999 });
-        Entry { time_ms: self.time_ms, earliest_ms, host: self.snapshot.dc.as_str().into(), message, is_logged: false }
+        Entry {
+            time_ms: self.time_ms,
+            earliest_ms,
+            host: self.snapshot.dc.as_str().into(),
+            message,
+            is_logged: false,
+        }
     }
 
     fn targets(&self) -> impl Iterator<Item = &str> {
@@ -107,26 +134,42 @@ impl Moment<'_> {
     fn explains(&self, entry: &Entry, context: &Context) -> bool {
         let Message::Result(result) = &entry.message else { return true };
         let resource = &result.operation.resource;
-        result.operation.action == "monitor" || entry.time_ms < self.time_ms || context.fence_devices.contains(resource) || self.changes(resource)
+        result.operation.action == "monitor"
+            || entry.time_ms < self.time_ms
+            || context.fence_devices.contains(resource)
+            || self.changes(resource)
     }
 }
 
 /// The results that are new in a snapshot, oldest first.
-fn results(mut new: Vec<Recorded>, before: Option<Moment<'_>>, now: &Moment<'_>, hosts: &Hosts) -> Vec<Entry> {
+fn results(
+    mut new: Vec<Recorded>,
+    before: Option<Moment<'_>>,
+    now: &Moment<'_>,
+    hosts: &Hosts,
+) -> Vec<Entry> {
     new.sort_by_cached_key(|Recorded { ended, result, .. }| {
         let it = &result.operation;
-        let phase = PHASES.iter().position(|action| *action == it.action && !(*action == "monitor" && (result.has_failed() || it.interval_ms == Some(0))));
+        let phase = PHASES.iter().position(|action| {
+            *action == it.action
+                && !(*action == "monitor" && (result.has_failed() || it.interval_ms == Some(0)))
+        });
         (*ended, phase, result.call, it.resource.clone(), it.node.clone())
     });
     Vec::from_iter(new.into_iter().filter_map(|Recorded { mut result, ended, length_ms, .. }| {
         let it = &result.operation;
         let second = if ended == 0 { now.time_ms } else { hosts.corrected(&it.node, ended * 1000) };
-        let is_cause = result.has_failed() && (now.changes(&it.resource) || now.targets().any(|node| node == it.node));
+        let is_cause =
+            result.has_failed() && (now.changes(&it.resource) || now.targets().any(|node| node == it.node));
         let not_before = match before {
             // the first input has the history of days
             None if is_cause && second + DISAGREEMENT >= now.time_ms => 0,
             None => return None,
-            Some(before) if is_cause || before.changes(&it.resource) && second + DISAGREEMENT >= before.time_ms => before.time_ms,
+            Some(before)
+                if is_cause || before.changes(&it.resource) && second + DISAGREEMENT >= before.time_ms =>
+            {
+                before.time_ms
+            }
             Some(_) => 0,
         };
         let time_ms = (second + ROUNDING).max(not_before).min(now.time_ms);
@@ -134,7 +177,9 @@ fn results(mut new: Vec<Recorded>, before: Option<Moment<'_>>, now: &Moment<'_>,
         result.operation.began_ms = Some(earliest_ms.saturating_sub(length_ms));
         if let view::incidents::record::Outcome::Failed(failure) = &mut result.operation.outcome {
             // it was killed at its timeout
-            failure.timeout_ms = failure.timeout_ms.or((failure.has_timed_out && length_ms >= 1000).then_some(length_ms / 1000 * 1000));
+            failure.timeout_ms = failure
+                .timeout_ms
+                .or((failure.has_timed_out && length_ms >= 1000).then_some(length_ms / 1000 * 1000));
         }
         Some(Entry { time_ms, earliest_ms, ..now.entry(Message::Result(Box::new(result))) })
     }))
@@ -171,7 +216,9 @@ fn members(before: Option<&Snapshot>, now: &Snapshot) -> Vec<Message> {
             all.push(Message::Member(node.clone()));
         }
     }
-    all.extend((before.is_none_or(|it| it.is_quorate) != now.is_quorate).then_some(Message::Quorum(now.is_quorate)));
+    all.extend(
+        (before.is_none_or(|it| it.is_quorate) != now.is_quorate).then_some(Message::Quorum(now.is_quorate)),
+    );
     all
 }
 
@@ -183,6 +230,11 @@ fn attributes(before: &Snapshot, now: &Snapshot) -> Vec<Message> {
     Vec::from_iter(keys.into_iter().filter_map(|key @ (node, name)| {
         let [old, value] = [before, now].map(|it| it.attributes.get(key).cloned().unwrap_or_default());
         let has_stayed = [before, now].iter().all(|it| it.nodes.get(node).is_some_and(|it| it.is_online));
-        (old != value && has_stayed).then(|| Message::Attribute { node: node.clone(), name: name.clone(), before: Some(old), value })
+        (old != value && has_stayed).then(|| Message::Attribute {
+            node: node.clone(),
+            name: name.clone(),
+            before: Some(old),
+            value,
+        })
     }))
 }

@@ -7,8 +7,8 @@ use std::rc::Rc;
 
 use super::MAX_HOSTS;
 use crate::past::log::{Level, Line, Stamp};
-use crate::past::messages::{self, Message};
 use crate::past::messages::hints::Hints;
+use crate::past::messages::{self, Message};
 use crate::past::newest::Newest;
 use crate::past::pattern::Program;
 
@@ -44,7 +44,7 @@ struct Writer {
 
 pub(super) struct Collector {
     kept: Newest<Logged>,
-hints: Hints,
+    hints: Hints,
     /// The path and the number of the current file.
     file: (PathBuf, usize),
     writers: BTreeMap<Rc<str>, Writer>,
@@ -52,7 +52,12 @@ hints: Hints,
 
 impl Collector {
     pub fn new() -> Collector {
-        Collector { kept: Newest::new(MAX_MESSAGES), hints: Hints::default(), file: Default::default(), writers: BTreeMap::new() }
+        Collector {
+            kept: Newest::new(MAX_MESSAGES),
+            hints: Hints::default(),
+            file: Default::default(),
+            writers: BTreeMap::new(),
+        }
     }
 
     /// Whether the line has a known message.
@@ -71,16 +76,19 @@ impl Collector {
         writer.note(line, program, message.as_ref(), &mut self.kept);
         let Some(message) = message else { return false };
         self.hints.read(&message, line.message);
-if !writer.is_sync(line, &message) && !matches!(message, Message::Notified(_) | Message::Device(_)) {
+        if !writer.is_sync(line, &message) && !matches!(message, Message::Notified(_) | Message::Device(_)) {
             let text = Vec::from_iter(messages::split(line.message).0.split_whitespace());
-            let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one((std::mem::discriminant(&message), text));
+            let hash =
+                BuildHasherDefault::<DefaultHasher>::new().hash_one((std::mem::discriminant(&message), text));
             let source = (!line.stamp.has_fraction(), line.function.is_empty(), self.file.1);
             self.kept.push(line.stamp, Logged { host: writer.host.clone(), message, hash, source });
         }
         true
     }
 
-    pub fn finish(mut self) -> (Newest<Logged>, Hints) { self.end_file(); (self.kept, self.hints)
+    pub fn finish(mut self) -> (Newest<Logged>, Hints) {
+        self.end_file();
+        (self.kept, self.hints)
     }
 
     fn end_file(&mut self) {
@@ -94,10 +102,23 @@ if !writer.is_sync(line, &message) && !matches!(message, Message::Notified(_) | 
 impl Writer {
     fn new(line: &Line<'_>) -> Writer {
         let host = line.host.into();
-        Writer { host, last: line.stamp, before_silence: None, last_of_pacemaker: None, last_of_corosync: None, last_join_ms: 0 }
+        Writer {
+            host,
+            last: line.stamp,
+            before_silence: None,
+            last_of_pacemaker: None,
+            last_of_corosync: None,
+            last_join_ms: 0,
+        }
     }
 
-    fn note(&mut self, line: &Line<'_>, program: Option<Program>, message: Option<&Message>, kept: &mut Newest<Logged>) {
+    fn note(
+        &mut self,
+        line: &Line<'_>,
+        program: Option<Program>,
+        message: Option<&Message>,
+        kept: &mut Newest<Logged>,
+    ) {
         let silent_ms = line.stamp.approximate_ms().saturating_sub(self.last.approximate_ms());
         if silent_ms >= SILENCE || line.follows_boot && silent_ms > 0 {
             self.before_silence = Some(self.last);
@@ -136,7 +157,10 @@ impl Writer {
 
     fn keep(&self, stamp: Option<Stamp>, message: Message, kept: &mut Newest<Logged>) {
         if let Some(stamp) = stamp {
-            kept.push(stamp, Logged { host: self.host.clone(), message, hash: 0, source: Default::default() });
+            kept.push(
+                stamp,
+                Logged { host: self.host.clone(), message, hash: 0, source: Default::default() },
+            );
         }
     }
 

@@ -53,12 +53,19 @@ impl Hosts {
 }
 
 /// Oldest first. `saved`: the time of the newest CIB.
-pub(super) fn read(report: &Report, digest: &Digest, saved: Option<i64>, evidence: &mut Evidence<'_>, context: &mut Context, unknown: &mut Vec<String>) -> (Vec<Entry>, Hosts) {
+pub(super) fn read(
+    report: &Report,
+    digest: &Digest,
+    saved: Option<i64>,
+    evidence: &mut Evidence<'_>,
+    context: &mut Context,
+    unknown: &mut Vec<String>,
+) -> (Vec<Entry>, Hosts) {
     let reference = digest.snapshots.iter().rev().find_map(|it| Some(it.input.as_ref()?.time)).or(saved);
     let mut collector = Collector::new();
     let mut clocks = log::read(report, reference, |line| collector.read(line) | evidence.read(line));
     let (kept, hints) = collector.finish();
-hints.apply(context);
+    hints.apply(context);
     clocks.calibrate(anchors(&kept, digest));
     unknown.extend(clocks.unknown());
     unknown.extend(kept.dropped().map(|it| {
@@ -74,13 +81,16 @@ hints.apply(context);
         entry.earliest_ms = entry.time_ms;
     }
     // among lines of the same second, only those of the DC have the order of the whole cluster
-    let of_dc = BTreeSet::from_iter(entries.iter().filter(|it| it.message.is_of_dc()).map(|it| (it.time_ms, it.host.clone())));
+    let of_dc = BTreeSet::from_iter(
+        entries.iter().filter(|it| it.message.is_of_dc()).map(|it| (it.time_ms, it.host.clone())),
+    );
     entries.sort_by_cached_key(|it| (it.time_ms, !of_dc.contains(&(it.time_ms, it.host.clone()))));
     (entries, hosts)
 }
 
 fn without_copies(kept: Newest<Logged>, hosts: &mut Hosts) -> Vec<Entry> {
-    let key = |stamp: Stamp, it: &Logged| (it.hash, hosts.nodes[&it.host].clone(), hosts.clocks.time_ms(stamp));
+    let key =
+        |stamp: Stamp, it: &Logged| (it.hash, hosts.nodes[&it.host].clone(), hosts.clocks.time_ms(stamp));
     let mut best = BTreeMap::new();
     for (stamp, logged) in kept.items() {
         let source = best.entry(key(*stamp, logged)).or_insert(logged.source);
@@ -89,7 +99,8 @@ fn without_copies(kept: Newest<Logged>, hosts: &mut Hosts) -> Vec<Entry> {
     let mut entries = Vec::new();
     for (stamp, logged) in kept.into_items() {
         let (hash, host, time_ms) = key(stamp, &logged);
-        let copies = best.range((hash, host.clone(), time_ms.saturating_sub(COPY))..=(hash, host.clone(), time_ms + COPY));
+        let copies = best
+            .range((hash, host.clone(), time_ms.saturating_sub(COPY))..=(hash, host.clone(), time_ms + COPY));
         if copies.take(MAX_CANDIDATES).any(|it| *it.1 < logged.source) {
             continue;
         }
@@ -106,20 +117,25 @@ fn anchors(kept: &Newest<Logged>, digest: &Digest) -> Vec<(Stamp, i64)> {
     fn call(it: &Reported) -> (&str, &str, Option<u32>) {
         (&it.operation.resource, &it.operation.node, it.call)
     }
-    let saved = digest.snapshots.iter().filter_map(|it| it.input.as_ref()).map(|it| ((&*it.name, "", None), it.time));
+    let saved =
+        digest.snapshots.iter().filter_map(|it| it.input.as_ref()).map(|it| ((&*it.name, "", None), it.time));
     let done = digest.operations.values().map(|it| (call(&it.result), it.ended.cast_signed()));
     let (known, mut anchors) = (BTreeSet::from_iter(saved.chain(done)), Vec::new());
     for (stamp, logged) in kept.items() {
         let key = match &logged.message {
             Message::Calculated { input, .. } => (&**input, "", None),
             Message::Result(it) if it.call.is_some() => call(it),
-            Message::Attribute { name, value, before: Some(_), .. } if name == "shutdown" || name.starts_with("last-failure-") => {
+            Message::Attribute { name, value, before: Some(_), .. }
+                if name == "shutdown" || name.starts_with("last-failure-") =>
+            {
                 anchors.extend(value.parse::<u32>().ok().filter(|it| *it > 0).map(|it| (*stamp, it.into())));
                 continue;
             }
             _ => continue,
         };
-        anchors.extend(known.range((key, 1)..=(key, i64::MAX)).rev().take(MAX_CANDIDATES).map(|it| (*stamp, it.1)));
+        anchors.extend(
+            known.range((key, 1)..=(key, i64::MAX)).rev().take(MAX_CANDIDATES).map(|it| (*stamp, it.1)),
+        );
     }
     anchors
 }
@@ -131,7 +147,10 @@ fn nodes(kept: &Newest<Logged>, digest: &Digest) -> BTreeMap<Rc<str>, Rc<str>> {
     let mut votes: BTreeMap<&Rc<str>, BTreeMap<&str, usize>> = BTreeMap::new();
     for (_, Logged { host, message, .. }) in kept.items() {
         let votes = votes.entry(host).or_default();
-        if let Some(node) = message.node().filter(|_| matches!(message, Message::Result(it) if it.witness == Witness::Controller)) {
+        if let Some(node) = message
+            .node()
+            .filter(|_| matches!(message, Message::Result(it) if it.witness == Witness::Controller))
+        {
             *votes.entry(node).or_default() += 1;
         }
     }

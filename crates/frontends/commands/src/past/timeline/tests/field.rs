@@ -40,8 +40,19 @@ const THREE: [Fault; 15] = [
 
 /// When a client could not reach `web` of that cluster, and for how many seconds.
 const WEB: [((u64, u64), u64); 13] = [
-    ((13, 23), 20), ((14, 6), 7), ((14, 53), 18), ((16, 3), 6), ((18, 28), 39), ((20, 47), 17), ((21, 18), 26),
-    ((23, 2), 7), ((24, 6), 45), ((25, 35), 17), ((45, 25), 92), ((49, 31), 7), ((50, 54), 50),
+    ((13, 23), 20),
+    ((14, 6), 7),
+    ((14, 53), 18),
+    ((16, 3), 6),
+    ((18, 28), 39),
+    ((20, 47), 17),
+    ((21, 18), 26),
+    ((23, 2), 7),
+    ((24, 6), 45),
+    ((25, 35), 17),
+    ((45, 25), 92),
+    ((49, 31), 7),
+    ((50, 54), 50),
 ];
 
 const TWO: [Fault; 5] = [
@@ -62,10 +73,14 @@ fn open(path: &Path) -> Past {
 
 /// The whole record, and that of each node.
 fn records(name: &str) -> (Past, Vec<Past>) {
-    let (archive, folder) = (test_data::shared(&format!("findings/inputs/{name}.tar.xz")), tempfile::tempdir().unwrap());
+    let (archive, folder) =
+        (test_data::shared(&format!("findings/inputs/{name}.tar.xz")), tempfile::tempdir().unwrap());
     let packed = std::io::BufReader::new(std::fs::File::open(&archive).unwrap());
     tar::Archive::new(lzma_rust2::XzReader::new(packed, true)).unpack(folder.path()).unwrap();
-    (open(&archive), std::fs::read_dir(folder.path().join(name)).unwrap().map(|it| open(&it.unwrap().path())).collect())
+    (
+        open(&archive),
+        std::fs::read_dir(folder.path().join(name)).unwrap().map(|it| open(&it.unwrap().path())).collect(),
+    )
 }
 
 fn follows(incident: &Incident, fault: &Fault) -> bool {
@@ -85,7 +100,9 @@ fn check_causes(whole: &Past, nodes: &[Past], faults: &[Fault]) {
     }
     for past in nodes {
         let all = listed(past);
-        let names = |it: &Incident, fault: &Fault| follows(it, fault) && fault.2.iter().chain([&fault.1]).any(|words| it.cause.contains(words));
+        let names = |it: &Incident, fault: &Fault| {
+            follows(it, fault) && fault.2.iter().chain([&fault.1]).any(|words| it.cause.contains(words))
+        };
         for it in all.iter().filter(|it| !it.cause.contains("the cause is unknown")) {
             assert!(faults.iter().any(|fault| names(it, fault)), "{it:#?}");
         }
@@ -97,12 +114,16 @@ fn check_causes(whole: &Past, nodes: &[Past], faults: &[Fault]) {
 
 /// Each stated range holds the real downtime, and only a gap excuses an omission.
 fn check_downtimes(past: &Past) {
-    let stated = Vec::from_iter(listed(past).into_iter().flat_map(|it| it.outages).filter(|it| it.service == "web"));
+    let stated =
+        Vec::from_iter(listed(past).into_iter().flat_map(|it| it.outages).filter(|it| it.service == "web"));
     let real = WEB.map(|(from, length)| (time_ms(from), time_ms(from) + length * 1000));
-    let overlap = |it: &Outage, (from, to): (u64, u64)| it.last_seen_ms.unwrap_or(it.began_ms) + TOLERANCE_MS < to && from < it.ended_ms.unwrap_or(u64::MAX);
+    let overlap = |it: &Outage, (from, to): (u64, u64)| {
+        it.last_seen_ms.unwrap_or(it.began_ms) + TOLERANCE_MS < to && from < it.ended_ms.unwrap_or(u64::MAX)
+    };
     for it in &stated {
         let length: u64 = real.iter().filter(|real| overlap(it, **real)).map(|it| it.1 - it.0).sum();
-        let is_within = it.at_least_ms <= length + TOLERANCE_MS && it.at_most_ms.is_none_or(|most| length <= most + TOLERANCE_MS);
+        let is_within = it.at_least_ms <= length + TOLERANCE_MS
+            && it.at_most_ms.is_none_or(|most| length <= most + TOLERANCE_MS);
         assert!(length > 0 && is_within, "{length} ms: {it:#?}");
     }
     for period in real.into_iter().filter(|it| !is_in_gap(past, it.0, it.1)) {

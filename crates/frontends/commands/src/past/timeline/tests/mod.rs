@@ -35,7 +35,11 @@ fn causes(past: &Past) -> Vec<String> {
 
 /// The limits of each outage, in seconds.
 fn downtimes(past: &Past) -> Vec<(u64, Option<u64>)> {
-    listed(past).iter().flat_map(|it| &it.outages).map(|it| (it.at_least_ms / 1000, it.at_most_ms.map(|it| it / 1000))).collect()
+    listed(past)
+        .iter()
+        .flat_map(|it| &it.outages)
+        .map(|it| (it.at_least_ms / 1000, it.at_most_ms.map(|it| it / 1000)))
+        .collect()
 }
 
 const WINNER: &str = "
@@ -146,8 +150,14 @@ fn evidence_has_its_place_and_no_secret() {
         00:03 host7 crmd Result of monitor operation for db on a: 1 (unknown error)",
         "x".repeat(393)
     );
-    let [incident] = &listed(&read(&[("cib.xml", cib.to_owned()), ("messages", log(&lines))]))[..] else { panic!() };
+    let [incident] = &listed(&read(&[("cib.xml", cib.to_owned()), ("messages", log(&lines))]))[..] else {
+        panic!()
+    };
     assert_eq!(incident.cause, "db failed on a (monitor: no answer)");
     assert_eq!(Vec::from_iter(incident.quotes.iter().filter_map(|it| it.line)), [2, 3, 4]);
-    assert!(incident.evidence.iter().all(|it| it.contains("messages:") && !it.contains("Tr0")), "{:?}", incident.evidence);
+    assert!(
+        incident.evidence.iter().all(|it| it.contains("messages:") && !it.contains("Tr0")),
+        "{:?}",
+        incident.evidence
+    );
 }
