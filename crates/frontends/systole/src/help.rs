@@ -1,6 +1,29 @@
-//! The commands in groups, for `systole --help` and the reference.
+//! The commands in groups, for `systole help` and the reference.
 
-use clap::Command;
+use clap::{Arg, ArgAction, Command};
+
+/// What `systole --help` shows: one screen.
+const QUESTIONS: [(&str, &str); 12] = [
+    ("status", "What runs where, and is anything wrong?"),
+    ("why", "Why does this service run there, or not at all?"),
+    ("incidents", "What happened last night, and how long was the outage?"),
+    ("doctor", "What will go wrong at the next failure?"),
+    ("service", "How do I add, move or remove a service?"),
+    ("resource", "How do I stop, start or clean up a resource?"),
+    ("drain", "How do I take a node out safely? ('undrain' puts it back)"),
+    ("roll", "How do I update and reboot all nodes?"),
+    ("maintenance", "How do I keep the cluster from reacting while I work?"),
+    ("history", "Who changed the configuration? ('undo' reverts a change)"),
+    ("fence", "Does fencing work, and how do I set it up?"),
+    ("cluster", "How do I create a cluster, or add a node?"),
+];
+
+const FURTHER: &str = "\
+All commands:     systole help
+One command:      systole COMMAND --help
+Try it, no root:  systole demo
+Pacemaker's:      systole pcs, systole crm, systole crm_mon, ...
+";
 
 const GROUPS: [(&str, &[&str]); 6] = [
     ("Everyday commands", &["status", "why", "doctor", "verify", "incidents", "events", "watch", "console"]),
@@ -55,8 +78,15 @@ pub fn groups(program: &Command) -> Vec<(&'static str, Vec<(String, String)>)> {
     groups
 }
 
-/// Replaces clap's single list of commands.
-pub fn grouped(program: Command) -> Command {
+/// Replaces clap's single list of commands: by the everyday ones, or by all in their groups.
+pub fn grouped(program: Command, wants_all: bool) -> Command {
+    let option = Arg::new("help-all").long("help-all").action(ArgAction::Help).help("List all commands");
+    let program = program.arg(option);
+    if !wants_all {
+        let line = |(name, question): &(&str, &str)| format!("  {name:<12} {question}\n");
+        let list = String::from_iter(QUESTIONS.iter().map(line));
+        return program.help_template(format!("{{about}}\n\nUsage: {{usage}}\n\n{list}\n{FURTHER}"));
+    }
     let mut list = String::new();
     for (title, commands) in groups(&program) {
         list += &format!("\n{title}:\n");

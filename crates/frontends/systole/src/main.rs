@@ -269,7 +269,8 @@ fn main() -> ExitCode {
 fn parse(name: &str, rest: &[String]) -> Result<Arguments, clap::Error> {
     let words = ["systole", name].into_iter().filter(|word| !word.is_empty());
     let words = words.chain(rest.iter().map(String::as_str));
-    Arguments::from_arg_matches_mut(&mut help::grouped(Arguments::command()).try_get_matches_from(words)?)
+    let program = help::grouped(Arguments::command(), matches!(name, "help" | "--help-all"));
+    Arguments::from_arg_matches_mut(&mut program.try_get_matches_from(words)?)
 }
 
 /// A command that is Systole's own.
@@ -332,7 +333,7 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
                     eprintln!("systole: there is no command {name:?}; did you mean 'systole {near}'?")
                 }
                 None => {
-                    eprintln!("systole: there is no command {name:?}; 'systole --help' lists the commands")
+                    eprintln!("systole: there is no command {name:?}; 'systole help' lists the commands")
                 }
             }
             ExitCode::from(64)

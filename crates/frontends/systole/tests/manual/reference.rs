@@ -33,7 +33,13 @@ fn the_generated_pages_are_current() {
 
 #[test]
 fn the_help_begins_with_everyday_commands_and_lists_the_shells() {
-    let help = systole(&["--help"]);
+    let (short, help) = (systole(&["--help"]), systole(&["help"]));
+    assert!(short.lines().count() <= 22 && short.lines().all(|it| it.len() <= 80), "{short}");
+    let names = Vec::from_iter(
+        short.lines().filter(|it| it.contains('?')).flat_map(|it| it.split_whitespace().next()),
+    );
+    assert!(names.len() == 12 && names.iter().all(|it| help.contains(&format!("\n  {it} "))), "{short}");
+    assert_eq!(help, systole(&["--help-all"]));
     let places =
         ["status", "pcs", "crm", "daemon", "completion"].map(|it| help.find(&format!("\n  {it} ")).unwrap());
     assert!(places.is_sorted() && !help.contains("internal"), "{help}");
