@@ -86,6 +86,18 @@ pub(crate) fn mark_unfinished(directory: &Path) -> bool {
     is_successor
 }
 
+const ORDERLY_END: &str = "orderly-end";
+
+/// Tells the successor that this daemon has not crashed.
+pub(crate) fn mark_orderly_end(directory: &Path) {
+    // at worst the restart is counted
+    let _ = File::create(directory.join(ORDERLY_END));
+}
+
+pub(crate) fn take_orderly_end(directory: &Path) -> bool {
+    fs::remove_file(directory.join(ORDERLY_END)).is_ok()
+}
+
 /// What the predecessor has left.
 #[derive(Default)]
 pub(crate) struct Found {

@@ -102,6 +102,7 @@ async fn serve(
     let is_successor = checkpoint::mark_unfinished(&paths.running);
     let before = checkpoint::take(&paths.running);
     let is_restart = before.checkpoint.is_some();
+    let follows_crash = !checkpoint::take_orderly_end(&paths.running) && is_restart;
     let checkpoint = checkpoint::Writer::start(paths.running.clone(), &before).map_err(unusable)?;
     let executor =
         AgentRuns::new(agents.clone(), results_in.clone(), &paths.running, Some(checkpoint.clone()));
@@ -165,7 +166,7 @@ async fn serve(
         engine: Some(engine.clone()),
         stored: Some(saves_in.progress()),
     };
-    tokio::spawn(crate::checks::serve(context.clone(), past, units, is_restart));
+    tokio::spawn(crate::checks::serve(context.clone(), past, units, follows_crash));
     let handover = pulse::listen(&paths.runtime.join(handover::SOCKET)).map_err(unusable)?;
     tokio::spawn(handover::serve(handover, commands_in.clone()));
     let listener = api::listen(&paths.socket)
@@ -266,6 +267,10 @@ async fn finish(
     let is_final = supervisor::FINAL.contains(&code);
     if is_final {
         checkpoint.discard();
+    }
+    // an upgrade, or the end of a daemon that has to join again
+    if [handover::EXIT_CODE, 1].contains(&code) {
+        checkpoint::mark_orderly_end(&config.paths.running);
     }
     supervisor::note_end(&config.paths, code);
     // watchers read the last words, and the other nodes get the last messages

@@ -62,13 +62,13 @@ struct Checker {
     stored: String,
 }
 
-/// Runs until the daemon ends. `is_restart`: it has taken over from another one.
-pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Units>, is_restart: bool) {
+/// Runs until the daemon ends. `follows_crash`: it has taken over from one that crashed.
+pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Units>, follows_crash: bool) {
     let state = context.paths.state.clone();
     let stored = on_disk(move || Past::read(&state)).await.unwrap_or_default();
     record.with(|past| past.inherit(stored));
     let stored = record.with(Past::text);
-    if is_restart {
+    if follows_crash {
         record.with(Past::note_restart);
     }
     let (news, mut dues) = watch::channel(None);
@@ -156,7 +156,8 @@ impl Checker {
             Vec::from_iter(due.orders.iter().filter(|it| before.is_some() && !self.done.contains(&it.id)));
         let key = due.key.clone().unwrap_or_else(|| self.own_key.clone());
         self.record.with(|past| due.copies.iter().for_each(|it| past.note_copy(it)));
-        let mut is_due = key != self.key
+        let mut is_due = self.record.with(|it| it.refutes(&self.output.resources))
+            || key != self.key
             || !orders.is_empty()
             || self.next_round <= Instant::now()
             || self.record.with(|it| it.has_new_failure());

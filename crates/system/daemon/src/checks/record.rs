@@ -1,12 +1,13 @@
 //! What has happened to each resource on this host. A cleanup erases the CIB's history, but repairs nothing, so this outlives it.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
 use std::sync::Mutex;
 
 use agents::{Outcome, Run, Status, exit_code};
 use api::{HostIssue, Impact, ResourceChecks};
 use cluster::checks::SecondCopy;
+use platform::process::boot_id;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
@@ -38,8 +39,13 @@ pub(crate) struct Record {
 pub(super) struct Past {
     format: u32,
     resources: BTreeMap<String, Resource>,
-    /// When the daemon was restarted.
+    /// When the daemon was restarted after a crash, and in which boot of the host.
     restarts: Vec<i64>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    boot: String,
+    /// The resources whose probe or start has worked since the checker last asked.
+    #[serde(skip)]
+    working: BTreeSet<String>,
     /// By program: how its last run has failed.
     #[serde(skip)]
     alerts: BTreeMap<String, String>,
@@ -215,6 +221,14 @@ impl Record {
             return;
         }
         let mut past = lock(&self.past);
+        let is_stopped = (outcome.status, outcome.exit_code) == (Status::Done, exit_code::NOT_RUNNING);
+        if run.interval.is_zero()
+            && matches!(&*run.action, "monitor" | "start")
+            && (is_running(outcome) || is_stopped)
+        {
+            past.working.insert(cib::base_name(&run.resource).to_owned());
+            self.changed.notify_one();
+        }
         if past.resources.entry(cib::base_name(&run.resource).to_owned()).or_default().observe(
             run,
             outcome,
@@ -277,7 +291,9 @@ impl Past {
 
     /// Adds what an earlier daemon has stored. What was observed meanwhile is newer.
     pub fn inherit(&mut self, stored: Past) {
-        self.restarts = stored.restarts;
+        if stored.boot == boot_id() {
+            (self.restarts, self.boot) = (stored.restarts, stored.boot);
+        }
         for (id, mut old) in stored.resources {
             // that of another release would look like a repair of the host, so it is taken again
             for failure in old.failures.values_mut() {
@@ -292,7 +308,16 @@ impl Past {
     }
 
     pub fn note_restart(&mut self) {
+        boot_id().clone_into(&mut self.boot);
         note_time(&mut self.restarts, now());
+    }
+
+    /// Whether an agent has just worked although these checks say that it cannot, so that they are out of date.
+    pub fn refutes(&mut self, checked: &[checks::Checked]) -> bool {
+        let working = std::mem::take(&mut self.working);
+        checked
+            .iter()
+            .any(|it| working.contains(&it.id) && it.issues.iter().any(|it| it.impact >= Impact::Doubt))
     }
 
     pub fn note_copy(&mut self, copy: &SecondCopy) {
@@ -441,6 +466,17 @@ mod tests {
         let runs = |times: &[u64]| after(&Vec::from_iter(times.iter().map(|took| (0, "monitor", 0, *took))));
         assert!(kinds(&runs(&[1, 9, 1, 9, 1]), 0).is_empty());
         assert_eq!(kinds(&runs(&[8, 8, 1, 8]), 0), ["slow-monitor"]);
+    }
+
+    #[test]
+    fn restarts_of_an_earlier_boot_are_forgotten() {
+        let mut stored = Past::default();
+        (0..LOOP).for_each(|_| stored.note_restart());
+        for (boot, issues) in [(boot_id(), 1), ("another", 0)] {
+            let mut past = Past::default();
+            past.inherit(Past { boot: boot.to_owned(), ..stored.clone() });
+            assert_eq!(past.host_issues().len(), issues);
+        }
     }
 
     #[test]
