@@ -33,6 +33,10 @@ groups:
         expr: time() - max without (instance) (systole_fencing_last_seconds{state="failed"}) < 3600
         labels: { severity: critical }
         annotations: { summary: "Fencing of {{ $labels.node }} failed within the last hour" }
+      - alert: SystoleTooManyCopies
+        expr: max without (instance) (systole_service_too_many_copies) == 1
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.service }} has more copies or primaries than allowed: see systole status" }
       - alert: SystoleProblem
         expr: max without (instance) (systole_problems) > 0
         for: 2m

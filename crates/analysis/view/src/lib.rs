@@ -4,9 +4,11 @@
 
 pub mod board;
 pub mod checkup;
+pub mod findings;
 pub mod health;
 pub mod incidents;
 pub mod markup;
+pub mod overview;
 pub mod plain;
 pub mod preview;
 pub mod simulation;

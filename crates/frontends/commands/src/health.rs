@@ -10,7 +10,7 @@ use cluster_types::fencing::devices::Devices;
 use cluster_types::fencing::outlook::{self, NodeOutlook};
 use cluster_types::fencing::{EXECUTOR_LOST, OWNER_LOST, TARGET_RETURNED, WATCHDOG_DEVICE};
 use view::health::Health;
-use view::why::{Complaint, Facts, FenceTrouble, FencingLoop, Votes};
+use view::why::{Complaint, Facts, FenceTrouble, FencingLoop, Unproven, Votes};
 
 use crate::clock;
 use crate::fencing::record;
@@ -38,7 +38,11 @@ pub fn assess(configuration: &Configuration, live: Option<&api::Status>) -> Heal
 pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status>) -> Facts {
     let mut facts = live.map(of_daemon).unwrap_or_default();
     if let Some(status) = live.filter(|it| is_example(it) && configuration.resources().is_empty()) {
-        facts.complaints.push(Complaint { node: status.node.clone(), text: NO_CLUSTER.to_owned() });
+        facts.complaints.push(Complaint {
+            node: status.node.clone(),
+            text: NO_CLUSTER.to_owned(),
+            subject: None,
+        });
     }
     if let Ok(Some(roll)) = crate::roll::Roll::of(configuration) {
         roll.add_to(&mut facts, live);
@@ -76,7 +80,11 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
         facts.ways.insert(node.node.clone(), node.ways.iter().map(|it| it.devices.clone()).collect());
         facts.devices.insert(node.node, node.ways.into_iter().flat_map(|it| it.devices).collect());
     }
-    facts
+    let untested = configuration.node_names().into_iter().filter_map(|node| {
+        let failed = (!devices.distrusted(&node).is_empty()).then_some(Unproven::Failed);
+        failed.or_else(|| record::proven(configuration, &devices, &node, history).err()).map(|it| (node, it))
+    });
+    Facts { untested: untested.collect(), ..facts }
 }
 
 /// Whether this is the cluster that Debian's package `corosync` configures (rule 6.3.4).
@@ -140,7 +148,11 @@ fn of_daemon(status: &api::Status) -> Facts {
             .collect(),
         loops: loops(status),
         complaints: problems
-            .map(|text| Complaint { node: status.node.clone(), text: text.clone() })
+            .map(|text| Complaint {
+                node: status.node.clone(),
+                text: text.clone(),
+                subject: status.problem_subjects.iter().find(|it| it.text == *text).cloned(),
+            })
             .collect(),
         refusals: status.refusals.iter().map(|it| (it.resource.clone(), it.text.clone())).collect(),
         waiting: status.waiting.iter().cloned().map(cluster_wait).collect(),
@@ -151,8 +163,19 @@ fn of_daemon(status: &api::Status) -> Facts {
 
 fn cluster_wait(it: api::Wait) -> view::why::ClusterWait {
     let api::Wait { kind, nodes, text, resources, needs_administrator, since, deadline, remedies } = it;
-    let advice = Vec::from_iter(remedies.into_iter().map(|it| it.text)).join("; or ");
-    view::why::ClusterWait { kind, nodes, text, resources, needs_administrator, since, deadline, advice }
+    let remedies = Vec::from_iter(remedies.into_iter().map(|it| it.text));
+    let advice = remedies.join("; or ");
+    view::why::ClusterWait {
+        kind,
+        nodes,
+        text,
+        resources,
+        needs_administrator,
+        since,
+        deadline,
+        advice,
+        remedies,
+    }
 }
 
 fn pending_operation(it: api::PendingAction) -> cluster_types::PendingOperation {

@@ -3,13 +3,13 @@
 
 pub mod archive;
 pub mod authors;
-pub mod checkup;
 pub mod cib_file;
 pub mod clock;
 pub mod codes;
 pub mod colour;
 pub mod conflicts;
 pub mod copies;
+pub mod drain;
 pub mod effect;
 pub mod exit;
 pub mod export;
@@ -38,6 +38,7 @@ pub mod progress;
 pub mod remote_cib;
 mod replace;
 pub mod roll;
+pub mod screen;
 pub mod service;
 pub mod service_guard;
 pub mod session;

@@ -1,6 +1,6 @@
 //! Constraints and sets that end by themselves: when, and whether they have.
 
-use cib::iso8601::{DateTime, Duration, Surroundings};
+use cib::iso8601::Duration;
 
 use crate::{Problem, clock};
 
@@ -23,12 +23,7 @@ pub fn end_of(lifetime: &str) -> Result<String, Problem> {
 
 /// Whether a constraint that ends by itself has ended.
 pub fn is_over(constraint: xml::Element<'_>) -> bool {
-    let now = clock::now();
-    constraint
-        .descendants()
-        .filter(|it| it.name() == "date_expression")
-        .filter_map(|it| DateTime::parse(it.attr("end")?, &Surroundings { now }).ok())
-        .any(|end| end.compare(&now) != std::cmp::Ordering::Greater)
+    view::checkup::is_over(constraint, clock::now())
 }
 
 /// The owner's sets with this tag, without maintenance sets whose rule does not apply now.

@@ -1,10 +1,9 @@
-//! Reading from a Pacemaker that runs on this host, and advice in its terms (`docs/pacemaker/beside-pacemaker.md`).
+//! Reading from a Pacemaker that runs on this host (`docs/pacemaker/beside-pacemaker.md`).
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use view::health::subjects::ACCEPTED;
 use xml::Document;
 
 use crate::{Problem, exit};
@@ -127,56 +126,4 @@ pub fn turn_off_interlock(configuration: &mut change::Configuration) {
     let warn = change::Change::SetProperties { values: vec![("interlock".to_owned(), "warn".to_owned())] };
     // a CIB that cannot take it cannot be simulated either
     let _ = change::apply(configuration, &warn, true);
-}
-
-/// Replaces the commands in a text that need Systole's daemon. `{}` stands for one word.
-pub fn reword(text: &str) -> String {
-    let accept = format!("pcs resource meta {{}} {ACCEPTED}={{}}");
-    let all = [
-        ("systemctl start systole", "systemctl start pacemaker"),
-        ("systole events --severity warning", "systole incidents"),
-        ("pcs property set maintenance-mode=false --dry-run", "pcs property set maintenance-mode=false"),
-        ("systole maintenance off {} --dry-run", "pcs resource meta {} maintenance=false"),
-        ("systole maintenance off {}", "pcs resource meta {} maintenance=false"),
-        (", or: systole fence setup", ""),
-        ("systole fence status", "pcs stonith config"),
-        ("systole fence test {} --status-only", "stonith_admin --list {}"),
-        ("systole fence test {}", "stonith_admin --reboot {}"),
-        ("systole verify {} --accept {}", &accept),
-    ];
-    all.iter().fold(text.to_owned(), |text, (from, to)| replace(&text, from, to))
-}
-
-fn replace(text: &str, from: &str, to: &str) -> String {
-    let mut literals = from.split("{}");
-    let first = literals.next().unwrap_or_default();
-    let rewritten = |mut rest: &str| {
-        let mut new = to.to_owned();
-        for literal in literals.clone() {
-            let quoted = rest.strip_prefix('\'').and_then(|inner| Some(inner.find('\'')? + 2));
-            let plain = || rest.find([' ', '\'', '"', ',', ';', ')', '\n', '\\', '\x1b']);
-            let (word, after) = rest.split_at(quoted.or_else(plain).unwrap_or(rest.len()));
-            (new, rest) = (new.replacen("{}", word, 1), after.strip_prefix(literal)?);
-        }
-        Some(new + rest)
-    };
-    let mut parts = text.split(first);
-    let head = parts.next().unwrap_or_default().to_owned();
-    parts.fold(head, |all, part| all + &rewritten(part).unwrap_or_else(|| format!("{first}{part}")))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn commands_are_replaced_with_their_arguments() {
-        let text = "run 'systole fence test a --status-only' or 'systole fence test b'; systole verify web --accept config:/etc/x";
-        let expected = format!(
-            "run 'stonith_admin --list a' or 'stonith_admin --reboot b'; pcs resource meta web {ACCEPTED}=config:/etc/x"
-        );
-        assert_eq!(reword(text), expected);
-        assert_eq!(reword("systole fence test 'a b' --status-only"), "stonith_admin --list 'a b'");
-        assert_eq!(reword("run 'systole verify web'"), "run 'systole verify web'");
-    }
 }

@@ -173,6 +173,14 @@ impl From<change::Refusal> for Problem {
     }
 }
 
+fn is_outside_any_cluster() -> bool {
+    let places = host::Places::system();
+    std::env::var_os(client::SOCKET_VARIABLE).is_none()
+        && places.pacemaker_key().try_exists().is_ok_and(|exists| !exists)
+        && !places.removed().exists()
+        && host::facts::nodes(&places).is_empty()
+}
+
 impl From<client::Error> for Problem {
     fn from(mut error: client::Error) -> Problem {
         if let client::Error::NotRunning { hint, .. } = &mut error {
@@ -180,6 +188,8 @@ impl From<client::Error> for Problem {
                 *hint = format!("to connect to the running demo, run: {}", demo.use_command());
             } else if crate::pacemaker::is_running() {
                 BESIDE_PACEMAKER.clone_into(hint);
+            } else if is_outside_any_cluster() {
+                "this host is not in a cluster yet: run `systole cluster init NAME` or `systole cluster join`".clone_into(hint);
             }
         }
         let (code, message) = (error.exit_code(), error.to_string());

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use cib::iso8601::Clock;
+use view::why::Manager;
 use xml::Document;
 
 use crate::files::{parse, read_file};
@@ -16,7 +17,7 @@ pub struct Source {
     pub document: Document,
     pub has_status: bool,
     pub now: Clock,
-    /// Advice has to work without Systole's daemon.
+    /// It shows a cluster that Pacemaker runs, and not just a configuration.
     pub is_pacemaker: bool,
     /// Pacemaker has written the CIB.
     is_pacemakers: bool,
@@ -77,9 +78,10 @@ impl Source {
         Ok(Source { document, has_status, now: now.into(), is_pacemaker, is_pacemakers, kind })
     }
 
-    /// Only Systole records the tests of fencing.
-    pub fn knows_tests(&self) -> bool {
-        matches!(self.kind, Kind::Session(_)) || !self.is_pacemakers
+    /// The manager under which advice has to work.
+    pub fn manager(&self) -> Manager {
+        let is_systole = matches!(&self.kind, Kind::Session(session) if session.is_live());
+        if self.is_pacemakers && !is_systole { Manager::Pacemaker } else { Manager::Systole }
     }
 
     /// Takes the document out.
@@ -110,12 +112,8 @@ impl Source {
         if matches!(self.kind, Kind::Pacemaker) {
             facts.quorum = pacemaker::votes(cib);
         }
+        facts.manager = self.manager();
         facts
-    }
-
-    /// A text for the user, with commands that exist on that cluster.
-    pub fn reword(&self, text: String) -> String {
-        if self.is_pacemaker { pacemaker::reword(&text) } else { text }
     }
 }
 

@@ -152,7 +152,8 @@ impl Cluster {
     /// The cluster as a saved CIB has it.
     pub fn scene_of(&self, document: xml::Document) -> Scene {
         let mask = self.mask(&[&document]);
-        Scene::saved(Arc::new(Picture::new(document, None, Arc::default(), mask)))
+        let manager = self.saved.as_ref().map(|it| it.manager).unwrap_or_default();
+        Scene::saved(Arc::new(Picture::new(document, None, Arc::default(), mask, manager)))
     }
 
     /// A mask for CIBs other than the newest.
@@ -199,7 +200,8 @@ impl Cache {
         };
         let document = parse(client.cib(&api::CibQuery::default())?)?;
         let mask = secrets::mask(&[&document], Some(client));
-        let picture = Arc::new(Picture::new(document, Some(live), changes, mask));
+        let picture =
+            Arc::new(Picture::new(document, Some(live), changes, mask, view::why::Manager::Systole));
         self.picture = Some((stamp, picture.clone()));
         Ok(picture)
     }

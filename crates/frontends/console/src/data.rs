@@ -149,14 +149,7 @@ fn page<T: Serialize, S: Clone + Send + Sync + 'static>(
     let answer = move |Extension(account): Visitor, Query(asked): Query<Asked>, pending: Vec<Wish>| {
         work(&READERS, account, move |account| {
             let data = make(&Request { account, asked, pending: &pending })?;
-            if !account.cluster.saved.as_ref().is_some_and(|it| it.is_pacemaker) {
-                return Ok(Json(data).into_response());
-            }
-            Ok((
-                [("content-type", "application/json")],
-                commands::pacemaker::reword(&json!(data).to_string()),
-            )
-                .into_response())
+            Ok(Json(data).into_response())
         })
     };
     let live = answer.clone();

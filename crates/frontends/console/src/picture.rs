@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use change::Configuration;
 use cib::Cib;
@@ -10,12 +10,13 @@ use cib::iso8601::Clock;
 use cib::mask::Mask;
 use cluster_types::fencing::devices::Devices;
 use commands::fencing::Fences;
+use view::findings::{self, Problem};
 use view::health::Health;
 use view::incidents::Context;
 use view::status::Status;
 use view::status::history::NodeHistory;
 use view::status::monitor::FailCount;
-use view::why::Facts;
+use view::why::{Facts, Manager};
 use xml::Document;
 
 use crate::journal::Events;
@@ -49,6 +50,8 @@ pub struct Picture {
     pub has_status: bool,
     /// Effects of losing each node, computed when a page asks.
     pub losses: Mutex<BTreeMap<String, Effects>>,
+    /// See [`Picture::problems`].
+    pub problems: OnceLock<Vec<Problem>>,
 }
 
 /// The meta attributes in force that say what follows a failure.
@@ -94,6 +97,7 @@ impl Picture {
         live: Option<&api::Status>,
         changes: Arc<Vec<api::Change>>,
         mut mask: Mask,
+        manager: Manager,
     ) -> Picture {
         let saved_at = document.root_element().attr("execution-date").and_then(|text| text.parse().ok());
         let saved_at = saved_at.filter(|_| live.is_none());
@@ -121,6 +125,7 @@ impl Picture {
         let devices = Fences::of_cib(&cib).devices;
         let fencing = fence_ways(&devices, &status);
         let facts = Facts {
+            manager,
             authors: commands::authors::authors(&changes),
             ..commands::health::facts(&configuration, &cib, live)
         };
@@ -144,7 +149,16 @@ impl Picture {
             context,
             has_status: true,
             losses,
+            problems: OnceLock::new(),
         }
+    }
+
+    /// As in `systole status`. They are computed when a page asks.
+    pub fn problems(&self) -> &[Problem] {
+        let Picture { configuration, cib, health, .. } = self;
+        let cluster =
+            findings::Cluster { configuration, cib, health, now: self.now, has_status: self.has_status };
+        self.problems.get_or_init(|| findings::problems(cluster))
     }
 }
 

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use commands::past::Past;
 use commands::source::{Kind, Source};
 use commands::{Problem, files, pacemaker};
+use view::why::Manager;
 
 use crate::picture::{Picture, Scene};
 use crate::{lock, secrets};
@@ -18,8 +19,7 @@ pub struct Saved {
     state: Mutex<State>,
     /// Its CIB is read again and again.
     pub is_running: bool,
-    /// Advice has to work without Systole's daemon.
-    pub is_pacemaker: bool,
+    pub manager: Manager,
 }
 
 struct State {
@@ -32,7 +32,9 @@ struct State {
 impl Saved {
     /// Without a path, the Pacemaker on this host.
     pub fn open(path: Option<&Path>) -> Result<Saved, Problem> {
-        let Source { mut document, has_status, is_pacemaker, kind, now, .. } = Source::open(path)?;
+        let source = Source::open(path)?;
+        let manager = source.manager();
+        let Source { mut document, has_status, kind, now, .. } = source;
         let (past, label) = match kind {
             Kind::Report(report) => {
                 let root = document.root();
@@ -43,9 +45,9 @@ impl Saved {
             Kind::File | Kind::Session(_) => (None, "saved CIB"),
         };
         let events = past.as_ref().map(|it| it.events.clone()).unwrap_or_default();
-        let scene = Scene { past, events, label, ..Scene::saved(picture(document, has_status)) };
+        let scene = Scene { past, events, label, ..Scene::saved(picture(document, has_status, manager)) };
         let state = State { scene, read_at: Instant::now(), text: String::new(), is_past_current: true };
-        Ok(Saved { state: Mutex::new(state), is_running: path.is_none(), is_pacemaker })
+        Ok(Saved { state: Mutex::new(state), is_running: path.is_none(), manager })
     }
 
     /// `with_past`: the logs and scheduler inputs are read again too, if the CIB has changed.
@@ -54,7 +56,7 @@ impl Saved {
         if self.is_running && state.read_at.elapsed() >= POLL / 2 {
             let text = pacemaker::cib()?;
             if text != state.text {
-                state.scene.picture = picture(files::parse(text.clone())?, true);
+                state.scene.picture = picture(files::parse(text.clone())?, true, Manager::Pacemaker);
                 (state.text, state.is_past_current) = (text, false);
             }
             state.read_at = Instant::now();
@@ -67,9 +69,9 @@ impl Saved {
     }
 }
 
-fn picture(mut document: xml::Document, has_status: bool) -> Arc<Picture> {
+fn picture(mut document: xml::Document, has_status: bool, manager: Manager) -> Arc<Picture> {
     // one that cannot be upgraded is shown as far as it is understood
     let _ = cib::upgrade::upgrade(&mut document);
     let mask = secrets::mask(&[&document], None);
-    Arc::new(Picture { has_status, ..Picture::new(document, None, Arc::default(), mask) })
+    Arc::new(Picture { has_status, ..Picture::new(document, None, Arc::default(), mask, manager) })
 }

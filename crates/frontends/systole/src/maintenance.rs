@@ -7,6 +7,7 @@ use change::maintenance::{self, Rest};
 use cib::nvpair::BOOTSTRAP_OPTIONS;
 use commands::maintenance as effective;
 use commands::{Problem, Session, clock, exit};
+use view::findings::maintenance_line as line;
 use view::preview::{self, Trial};
 
 use crate::format::Format;
@@ -188,13 +189,6 @@ pub fn present(configuration: &Configuration) -> Vec<Rest> {
 /// Lines for the status; none if nothing is left alone.
 pub fn lines(configuration: &Configuration) -> Vec<String> {
     present(configuration).iter().map(line).collect()
-}
-
-/// Name, end and reason.
-pub fn line(rest: &Rest) -> String {
-    let until = rest.until.as_ref().map(|it| format!(" until {it}")).unwrap_or_default();
-    let reason = rest.reason.as_ref().map(|it| format!(": {it}")).unwrap_or_default();
-    format!("{}{until}{reason}", rest.of)
 }
 
 fn list(as_json: bool) -> Result<(), Problem> {

@@ -1,10 +1,12 @@
 //! `systole status` (chapter 5b): the cluster, and whether its nodes can be fenced.
 
+use std::io::IsTerminal;
 use std::process::ExitCode;
 
 use change::Configuration;
 use change::moves::{Way, Wish};
 use commands::authors::Authors;
+use commands::screen::{Screen, Size};
 use commands::source::{Kind, NO_STATUS, Source};
 use commands::{Problem, clock, colour, exit};
 use view::health::{Finding, Health, Level, assess_with_status};
@@ -17,9 +19,15 @@ use crate::history;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole status                  nodes, resources, failures\n  systole status --attributes --fail-counts\n  systole status -x report.tar.bz2\n  systole status --json | jq .problems\n  systole status --exit-code      in a script: 1 if something is wrong"
+    after_help = "Examples:\n  systole status                  services, nodes and problems on one screen\n  systole status --full           each resource, failure and fence device\n  systole status --attributes --fail-counts\n  systole status -x report.tar.bz2\n  systole status --json | jq .problems\n  systole status --exit-code      in a script: 1 if something is wrong\n\nOutput that is not a terminal has the full layout, and so do --active, -A, -f and -R."
 )]
 pub struct Arguments {
+    /// Show each resource, failure and fence device, in the layout of crm_mon
+    #[arg(long)]
+    full: bool,
+    /// Show one row for each service, even if the output is not a terminal
+    #[arg(long, conflicts_with_all = ["full", "active", "attributes", "fail_counts", "detail"])]
+    brief: bool,
     /// Show only active resources
     #[arg(long)]
     active: bool,
@@ -41,6 +49,13 @@ pub struct Arguments {
     format: Format,
 }
 
+impl Arguments {
+    fn is_brief(&self) -> bool {
+        let is_full = self.full || self.active || self.attributes || self.fail_counts || self.detail;
+        self.brief || !is_full && std::io::stdout().is_terminal()
+    }
+}
+
 /// `systole status`.
 pub fn run(arguments: &Arguments) -> ExitCode {
     let sections = Sections {
@@ -52,7 +67,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
     };
     let as_json = arguments.format.is_json();
     match arguments.saved.open().and_then(|it| {
-        if it.has_status { show(it, &sections, as_json) } else { Ok(show_configuration(it, as_json)) }
+        if it.has_status { show(it, &sections, arguments) } else { Ok(show_configuration(it, as_json)) }
     }) {
         Ok(Level::Problem) if arguments.exit_code => ExitCode::from(exit::ERROR),
         Ok(_) => ExitCode::SUCCESS,
@@ -62,29 +77,19 @@ pub fn run(arguments: &Arguments) -> ExitCode {
                 eprintln!(
                     "This host was removed from its cluster, and stays down until 'systole cluster join --force'."
                 );
-            } else if problem.cause == commands::Cause::NotRunning && is_outside_any_cluster() {
-                eprintln!("This host is not in a cluster yet: 'systole cluster init NAME' makes one.");
             }
             ExitCode::from(problem.code)
         }
     }
 }
 
-fn is_outside_any_cluster() -> bool {
-    let places = host::Places::system();
-    std::env::var_os(client::SOCKET_VARIABLE).is_none()
-        && !places.pacemaker_key().exists()
-        && host::facts::nodes(&places).is_empty()
-        && commands::place::Place::unused().is_none()
-}
-
 /// The whole status: one connection, one reading of the CIB, one interpretation of it.
-fn show(mut source: Source, sections: &Sections, as_json: bool) -> Result<Level, Problem> {
+fn show(mut source: Source, sections: &Sections, arguments: &Arguments) -> Result<Level, Problem> {
     let (configuration, live) = (source.configuration(), source.live());
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let mut fencing = Overview::of(&configuration, &cib);
-    (fencing.knows_tests, fencing.is_local) =
-        (source.knows_tests(), matches!(source.kind, Kind::Session(_) | Kind::Pacemaker));
+    (fencing.manager, fencing.is_local) =
+        (source.manager(), matches!(source.kind, Kind::Session(_) | Kind::Pacemaker));
     let facts = source.facts(&configuration, &cib, live.as_ref());
     let assessed = ::cluster::planner::contain_panic(|| assess_with_status(&cib, source.now, &facts));
     let (mut health, mut status) = assessed.map_err(|panic| scheduler_crash(&panic, live.as_ref()))?;
@@ -94,15 +99,36 @@ fn show(mut source: Source, sections: &Sections, as_json: bool) -> Result<Level,
     let authors = source.session().filter(|_| wants_authors).map(history::authors).unwrap_or_default();
     health.facts.authors.clone_from(&authors);
     let failover = live.as_ref().and_then(|status| status.failover.as_ref());
-    if as_json {
+    let cluster = view::findings::Cluster {
+        configuration: &configuration,
+        cib: &cib,
+        health: &health,
+        now: source.now,
+        has_status: true,
+    };
+    if arguments.format.is_json() {
         let mut json = view::status::json::json(&status, &health);
+        let problems = view::findings::problems(cluster);
+        json["root_causes"] =
+            problems.iter().map(|it| view::status::json::root_cause(it, facts.manager)).collect();
         if let Some(failover) = failover {
             json["failover"] = serde_json::json!(failover);
         }
         if let Ok(Some(roll)) = commands::roll::Roll::of(&configuration) {
             json["roll"] = serde_json::json!(roll);
         }
-        println!("{}", source.reword(format!("{json:#}")));
+        println!("{json:#}");
+        return Ok(health.level());
+    }
+    if arguments.is_brief() {
+        let manual = health.overrides().into_iter().chain(moves.iter().map(short_move));
+        let roll = commands::roll::summary(&configuration, &status).filter(|_| facts.stopped_roll.is_none());
+        let notes = vec![("Manual", manual.collect()), ("Roll", Vec::from_iter(roll.map(|it| it.0)))];
+        let problems = &view::findings::problems(cluster);
+        print!(
+            "{}",
+            Screen { health: &health, status: &status, problems, notes, size: Size::of_output() }.text()
+        );
         return Ok(health.level());
     }
     status.annotate(&health.notes());
@@ -139,7 +165,7 @@ fn show(mut source: Source, sections: &Sections, as_json: bool) -> Result<Level,
         ),
         false => format!("{}\n\n{screen}", health.verdict()),
     };
-    println!("{}", source.reword(format!("{text}\n{}", paragraphs.join("\n\n"))));
+    println!("{text}\n{}", paragraphs.join("\n\n"));
     Ok(health.level())
 }
 
@@ -153,7 +179,10 @@ fn show_configuration(mut source: Source, as_json: bool) -> Level {
     if as_json {
         let mut json = view::status::json::json(&status, &health);
         (json["verdict"], json["level"]) = (verdict.into(), Level::Unknown.name().into());
-        ["services", "problems", "risks"].into_iter().for_each(|name| json[name] = serde_json::json!([]));
+        json["critical"] = false.into();
+        ["services", "problems", "risks", "root_causes"]
+            .into_iter()
+            .for_each(|name| json[name] = serde_json::json!([]));
         println!("{json:#}");
         return Level::Unknown;
     }
@@ -228,13 +257,17 @@ fn moves_in_force(configuration: &Configuration) -> Vec<Wish> {
     all.filter(|(constraint, _)| !is_over(*constraint)).map(|(_, wish)| wish).collect()
 }
 
-fn move_line(wish: &Wish, authors: &Authors) -> String {
-    let (resource, id) = (&wish.resource, wish.id());
+fn short_move(wish: &Wish) -> String {
     let role = if wish.promoted { " (promoted)" } else { "" };
     let way = if wish.way == Way::Ban { "is banned from" } else { "prefers" };
+    format!("{}{role} {way} {}", wish.resource, wish.node)
+}
+
+fn move_line(wish: &Wish, authors: &Authors) -> String {
+    let (resource, id) = (&wish.resource, wish.id());
     let until = wish.until.clone().unwrap_or_else(|| format!("'pcs resource clear {resource}'"));
     let author = authors.iter().find(|((of, _), _)| *of == id).map(|(_, author)| format!(" ({author})"));
-    format!("{resource}{role} {way} {} until {until}{}", wish.node, author.unwrap_or_default())
+    format!("{} until {until}{}", short_move(wish), author.unwrap_or_default())
 }
 
 /// What Corosync says, and what is missing; nothing on the embedded bus, and nothing for a file.
@@ -242,7 +275,7 @@ fn quorum(live: Option<&api::Status>, health: &Health) -> Option<String> {
     let quorum = live?.quorum.as_ref()?;
     let missing = health.problems.iter().find(|it| matches!(it.cause, Cause::NoQuorum { .. }));
     Some(match missing {
-        Some(it) => format!("{}: {}", it.cause.sentence(), it.cause.advice()),
+        Some(it) => format!("{}: {}", it.cause.sentence(), it.cause.advice(health.facts.manager)),
         None => quorum.line(),
     })
 }

@@ -20,7 +20,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole verify                 all services on all nodes, with their own configuration tests\n  systole verify web --passive   only one service, and without calling its agent\n  systole verify web --accept config:/etc/web.conf\n  systole verify web --clear     after you have fixed the cause of a failed start\n  systole verify --alerts        send a test event to each alert\n\nExits with 1 if a check has failed or has a warning. Unknown results, notes and untried nodes do not count."
+    after_help = "Examples:\n  systole verify                 all services on all nodes, with their own configuration tests\n  systole verify web --passive   only one service, and without calling its agent\n  systole verify web --accept config:/etc/web.conf\n  systole verify web --clear     after you have fixed the cause of a failed start\n  systole verify --alerts        send a test event to each alert\n\nExits with 1 if a check has failed or has a warning. Unknown results, notes and untried nodes do not count.\nExits with 4 for a user who may not read the whole CIB."
 )]
 pub struct Arguments {
     /// Primitives, groups, clones or bundles; with --alerts, alerts. Default: all
@@ -114,7 +114,13 @@ fn verify(arguments: &Arguments) -> Result<bool, Problem> {
         Err(_) if is_passive && commands::pacemaker::is_running() => return local::verify(arguments),
         session => session?,
     };
-    session.client()?;
+    // forgetting failures needs only the permission to clean up
+    if !session.client()?.rights()?.read_all && !arguments.clear {
+        return Err(Problem::new(
+            exit::DENIED,
+            "permission denied: the results of the checks need permission to read all of /cib",
+        ));
+    }
     let configuration = Configuration::new(session.cib()?);
     let subjects = subjects(&configuration, arguments)?;
     let action = match arguments {
@@ -141,7 +147,7 @@ fn verify(arguments: &Arguments) -> Result<bool, Problem> {
     match arguments.format.is_json() {
         true => println!("{:#}", serde_json::json!(table)),
         false if arguments.alerts => print!("{}", text::alerts(&table)),
-        false => print!("{}", text::table(&table)),
+        false => print!("{}", text::table(&table, view::why::Manager::Systole)),
     }
     Ok(has_passed(&table))
 }

@@ -27,7 +27,7 @@ pub struct Arguments {
 }
 
 pub fn run(arguments: &Arguments) -> ExitCode {
-    match arguments.saved.open().and_then(|mut it| answer(arguments, &mut it).map(|text| it.reword(text))) {
+    match arguments.saved.open().and_then(|mut it| answer(arguments, &mut it)) {
         Ok(text) => {
             print!("{text}");
             ExitCode::SUCCESS
@@ -59,7 +59,7 @@ fn answer(arguments: &Arguments, source: &mut Source) -> Result<String, Problem>
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let facts = Facts { authors, ..source.facts(&configuration, &cib, live.as_ref()) };
     if let Some(cause) = Cause::of_unsupported(&cib) {
-        return Err(Problem::new(78, format!("{}: {}", cause.sentence(), cause.advice())));
+        return Err(Problem::new(78, format!("{}: {}", cause.sentence(), cause.advice(facts.manager))));
     }
     let (id, node) = (arguments.resource.as_str(), arguments.node.as_deref());
     let now = source.now;
@@ -133,7 +133,7 @@ fn about_node(node: &str, health: &view::health::Health, fenced: Option<String>,
     let services = health.services.iter().filter(|it| it.hosts.iter().any(|host| host == node));
     let services: Vec<&str> = services.map(|it| it.id.as_str()).collect();
     if as_json {
-        let obstacles = view::why::obstacles_as_json(&obstacles);
+        let obstacles = view::why::obstacles_as_json(&obstacles, health.facts.manager);
         let answer = serde_json::json!([{ "node": node, "services": services, "obstacles": obstacles, "fenced": fenced }]);
         return format!("{answer:#}\n");
     }
@@ -149,9 +149,9 @@ fn about_node(node: &str, health: &view::health::Health, fenced: Option<String>,
             .filter_map(|it| health.facts.caution(&it.cause, has_replica))
             .map(|it| format!("  ! {it}\n")),
     );
-    text.extend(
-        obstacles.iter().map(|it| format!("  ! {}\n    -> {}\n", it.sentence(), it.cause.labelled_advice())),
-    );
+    text.extend(obstacles.iter().map(|it| {
+        format!("  ! {}\n    -> {}\n", it.sentence(), it.cause.labelled_advice(health.facts.manager))
+    }));
     text
 }
 

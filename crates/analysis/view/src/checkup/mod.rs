@@ -1,16 +1,21 @@
-//! Configurations that are valid and yet will hurt, each with the reason and a fix. `commands::checkup` tries the fixes.
+//! Configurations that are valid and yet will hurt, each with the reason and a fix. [`tried`] tries the fixes.
 
-mod fix;
+mod fencing;
+mod placement;
 mod storage;
+mod trial;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cib::iso8601::{DateTime, Surroundings};
 use cib::value::parse_interval;
 use xml::NodeId;
 
 use change::configuration::RESOURCE_TAGS;
 use change::{Configuration, properties};
-pub use fix::Fix;
+pub use trial::tried;
+
+use crate::why::Remedy;
 
 /// One thing that is better changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -18,13 +23,13 @@ pub struct Advice {
     pub topic: Topic,
     /// What was found.
     pub what: String,
-    pub fix: Fix,
+    pub fix: Remedy,
     /// The resource for which it can be accepted.
     pub resource: Option<String>,
 }
 
 impl Advice {
-    pub fn new(topic: Topic, what: impl Into<String>, fix: Fix) -> Advice {
+    pub fn new(topic: Topic, what: impl Into<String>, fix: Remedy) -> Advice {
         Advice { topic, what: what.into(), fix, resource: None }
     }
 
@@ -129,7 +134,7 @@ impl Topic {
 }
 
 /// Looks at everything; `is_over` says of a constraint that it has ended by itself.
-pub fn advice(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool) -> Vec<Advice> {
+fn advice(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool) -> Vec<Advice> {
     let mut found = Vec::new();
     found.extend(split_brain(configuration));
     found.extend(watchdog_without_quorum(configuration));
@@ -157,7 +162,7 @@ fn split_brain(configuration: &Configuration) -> Option<Advice> {
     let ignores = option(configuration, &["no-quorum-policy"]).as_deref() == Some("ignore");
     let what = "no-quorum-policy is 'ignore' in a cluster of more than two nodes";
     (ignores && configuration.node_names().len() > 2)
-        .then(|| Advice::new(Topic::SplitBrain, what, Fix::Property("no-quorum-policy", "stop".to_owned())))
+        .then(|| Advice::new(Topic::SplitBrain, what, Remedy::option("no-quorum-policy", "stop")))
 }
 
 fn watchdog_without_quorum(configuration: &Configuration) -> Option<Advice> {
@@ -172,7 +177,7 @@ fn watchdog_without_quorum(configuration: &Configuration) -> Option<Advice> {
         Advice::new(
             Topic::WatchdogWithoutQuorum,
             "two nodes have only watchdog fencing, and no-quorum-policy is 'ignore'",
-            Fix::Manual(
+            Remedy::Steps(
                 "add a fence device, or a quorum device with no-quorum-policy=stop (docs/install/two-nodes.md)"
                     .to_owned(),
             ),
@@ -180,11 +185,11 @@ fn watchdog_without_quorum(configuration: &Configuration) -> Option<Advice> {
     })
 }
 
-pub fn has_priority_delay(configuration: &Configuration) -> bool {
+fn has_priority_delay(configuration: &Configuration) -> bool {
     option(configuration, &["priority-fencing-delay"]).and_then(|it| parse_interval(&it)) > Some(0)
 }
 
-pub fn has_priorities(configuration: &Configuration) -> bool {
+fn has_priorities(configuration: &Configuration) -> bool {
     let sections = ["resources", "rsc_defaults"].into_iter().filter_map(|name| configuration.section(name));
     let sets = sections
         .flat_map(|it| configuration.descendants(it))
@@ -197,7 +202,7 @@ fn unused_priority_delay(configuration: &Configuration) -> Option<Advice> {
         Advice::new(
             Topic::UnusedPriorityDelay,
             "priority-fencing-delay is set, but no resource has a priority",
-            Fix::ResourceDefault("priority", "1".to_owned()),
+            Remedy::ResourceDefault("priority", "1".to_owned()),
         )
     })
 }
@@ -219,10 +224,10 @@ fn is_promotable(configuration: &Configuration, primitive: NodeId) -> bool {
     std::iter::successors(configuration.container(primitive), |it| configuration.container(*it)).any(promotes)
 }
 
-fn add_monitor(id: &str, seconds: u64, role: Option<&str>) -> Fix {
+fn add_monitor(id: &str, seconds: u64, role: Option<&str>) -> Remedy {
     let values =
         [("interval", format!("{seconds}s"))].into_iter().chain(role.map(|it| ("role", it.to_owned())));
-    Fix::AddOperation(id.to_owned(), "monitor".to_owned(), values.collect())
+    Remedy::AddOperation(id.to_owned(), "monitor".to_owned(), values.collect())
 }
 
 /// A monitor without a role covers only unpromoted instances.
@@ -268,6 +273,15 @@ pub fn bans_promotion(configuration: &Configuration, constraint: NodeId) -> bool
             .any(|it| is_promoted(configuration, it))
 }
 
+/// Whether a constraint that ends by itself has ended.
+pub fn is_over(constraint: xml::Element<'_>, now: DateTime) -> bool {
+    constraint
+        .descendants()
+        .filter(|it| it.name() == "date_expression")
+        .filter_map(|it| DateTime::parse(it.attr("end")?, &Surroundings { now }).ok())
+        .any(|end| end.compare(&now) != std::cmp::Ordering::Greater)
+}
+
 fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool) -> Vec<Advice> {
     let is_left = |it: &NodeId| {
         let id = configuration.id(*it);
@@ -281,8 +295,12 @@ fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool
         let (id, resource) = (configuration.id(it), configuration.attribute(it, "rsc"));
         let what = format!("the constraint {id} is left over from a move or ban of {resource}");
         match bans_promotion(configuration, it) && !is_over(it) {
-            true => Advice::new(Topic::LeftPromotionBan, what, Fix::Manual(CHECK_REPLICATION.to_owned())),
-            false => Advice::new(Topic::LeftByMove, what, Fix::RemoveConstraint(id.to_owned())),
+            true => Advice::new(Topic::LeftPromotionBan, what, Remedy::Steps(CHECK_REPLICATION.to_owned())),
+            false => Advice::new(
+                Topic::LeftByMove,
+                what,
+                Remedy::RemoveConstraint { constraint: id.to_owned(), ban: None },
+            ),
         }
         .of(resource)
     };
@@ -319,7 +337,7 @@ fn unwatched(configuration: &Configuration) -> Vec<Advice> {
                 return None;
             }
             Some(monitor) => {
-                let fix = Fix::Attribute {
+                let fix = Remedy::Attribute {
                     tag: "op",
                     id: configuration.id(*monitor).to_owned(),
                     name: "enabled",
@@ -351,7 +369,7 @@ fn unwatched(configuration: &Configuration) -> Vec<Advice> {
     primitives(configuration).filter(needs_monitor).filter_map(advice).collect()
 }
 
-/// Milliseconds of the longest start and stop on record, by resource and operation.
+/// Milliseconds of the longest successful start and stop on record, by resource and operation.
 fn measured(configuration: &Configuration) -> BTreeMap<(String, String), u64> {
     let document = &configuration.document;
     let status = document.child(document.root(), "status");
@@ -362,7 +380,9 @@ fn measured(configuration: &Configuration) -> BTreeMap<(String, String), u64> {
         .filter(|it| document.name(*it) == "lrm_resource")
     {
         let id = cib::base_name(configuration.id(history)).to_owned();
-        for entry in document.children(history) {
+        // a failed operation may have been hanging, so it says nothing about the time that it needs
+        let has_succeeded = |it: &NodeId| configuration.attribute(*it, "rc-code") == "0";
+        for entry in document.children(history).filter(has_succeeded) {
             let (operation, time) =
                 (configuration.attribute(entry, "operation"), configuration.attribute(entry, "exec-time"));
             if let Some(time) = time.parse::<u64>().ok().filter(|_| ["start", "stop"].contains(&operation)) {
@@ -437,9 +457,9 @@ fn short_timeouts(configuration: &Configuration) -> Vec<Advice> {
         let value = format!("{}s", (time * 4).div_ceil(1000));
         let fix = match timeouts.element(&id, &operation, 0) {
             Some(it) => {
-                Fix::Attribute { tag: "op", id: configuration.id(it).to_owned(), name: "timeout", value }
+                Remedy::Attribute { tag: "op", id: configuration.id(it).to_owned(), name: "timeout", value }
             }
-            None => Fix::AddOperation(
+            None => Remedy::AddOperation(
                 id.clone(),
                 operation,
                 vec![("interval", "0s".to_owned()), ("timeout", value)],
@@ -489,13 +509,13 @@ fn moves_back(configuration: &Configuration) -> Vec<Advice> {
     };
     if scores.values().all(|it| *it < STICKINESS) {
         return Vec::from_iter(
-            scores.keys().next().map(|id| advice(id, Fix::ResourceDefault(NAME, STICKINESS.to_string()))),
+            scores.keys().next().map(|id| advice(id, Remedy::ResourceDefault(NAME, STICKINESS.to_string()))),
         );
     }
     let stickiness = |score: i32| cib::Score::new(i64::from(score.max(STICKINESS - 1)) + 1).to_string();
     scores
         .into_iter()
-        .map(|(id, score)| advice(id, Fix::Meta(id.to_owned(), NAME, stickiness(score))))
+        .map(|(id, score)| advice(id, Remedy::Meta(id.to_owned(), NAME, stickiness(score))))
         .collect()
 }
 
@@ -537,7 +557,7 @@ fn apart_though_ordered(configuration: &Configuration) -> Vec<Advice> {
         let (first, then) = (configuration.id(first?), configuration.id(then?));
         let what = format!("{then} starts after {first}, but is not colocated with it");
         is_apart.then(|| {
-            Advice::new(Topic::ApartThoughOrdered, what, Fix::Colocate(then.to_owned(), first.to_owned()))
+            Advice::new(Topic::ApartThoughOrdered, what, Remedy::Colocate(then.to_owned(), first.to_owned()))
                 .of(then)
         })
     };
@@ -553,7 +573,10 @@ mod tests {
             "<cib><configuration>{rest}<nodes>{nodes}</nodes><resources>{resources}</resources></configuration></cib>"
         );
         let configuration = Configuration::new(xml::Document::parse(&text).expect("well-formed"));
-        advice(&configuration, |_| false).into_iter().map(|it| (it.topic, it.fix.command())).collect()
+        advice(&configuration, |_| false)
+            .into_iter()
+            .map(|it| (it.topic, it.fix.command(crate::why::Manager::Systole)))
+            .collect()
     }
 
     const TWO: &str = "<node id='1' uname='a'/><node id='2' uname='b'/>";

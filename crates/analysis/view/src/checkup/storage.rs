@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use xml::NodeId;
 
-use super::{Advice, Fix, Topic, constraints, primitives};
+use super::{Advice, Remedy, Topic, constraints, primitives};
 use change::Configuration;
 
 pub(super) fn advice(configuration: &Configuration) -> Vec<Advice> {
@@ -26,7 +26,7 @@ pub(super) fn advice(configuration: &Configuration) -> Vec<Advice> {
                 && cib::value::is_true(Some(configuration.attribute(it, "value")))
         }) {
             let id = configuration.id(*clone);
-            let fix = Fix::Meta(id.to_owned(), "notify", "true".to_owned());
+            let fix = Remedy::Meta(id.to_owned(), "notify", "true".to_owned());
             found.push(
                 Advice::new(Topic::DrbdWithoutNotify, format!("the DRBD clone {id} lacks notify=true"), fix)
                     .of(id),
@@ -44,8 +44,10 @@ pub(super) fn advice(configuration: &Configuration) -> Vec<Advice> {
         {
             let then = configuration.id(top(it)).to_owned();
             let fix = match clones[..] {
-                [clone] => Fix::AfterPromotion(configuration.id(clone).to_owned(), then),
-                _ => Fix::Manual(format!("order the start of {then} after the promotion of its DRBD clone")),
+                [clone] => Remedy::AfterPromotion(configuration.id(clone).to_owned(), then),
+                _ => {
+                    Remedy::Steps(format!("order the start of {then} after the promotion of its DRBD clone"))
+                }
             };
             found.push(
                 Advice::new(
@@ -57,7 +59,7 @@ pub(super) fn advice(configuration: &Configuration) -> Vec<Advice> {
             );
         }
         if value("fstype") == "gfs2" && !value("options").contains("lock_nolock") && !has_dlm {
-            let fix = Fix::Manual(
+            let fix = Remedy::Steps(
                 "add a clone of ocf:pacemaker:controld before it (docs/guides/gfs2.md)".to_owned(),
             );
             found.push(

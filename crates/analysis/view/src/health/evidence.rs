@@ -133,7 +133,9 @@ impl Evidence {
                         is_enabled && is_in_service(run, node) && about_unit.insert(&issue.text)
                     }
                     // the fail count is a finding already
-                    "failed-start" | "failed-promote" if has_failures(run, &row.id, node) => false,
+                    "failed-start" | "failed-promote" | "fail-count" if has_failures(run, &row.id, node) => {
+                        false
+                    }
                     _ => {
                         issue.impact == Impact::Outage
                             || issue.impact >= Impact::Risk && is_enabled && is_in_service(run, node)

@@ -14,6 +14,9 @@ use crate::why::run::Run;
 /// The issue of a host whose report is missing or out of date.
 pub const UNCHECKED: &str = "unchecked";
 
+/// The issue of each copy of a service that has too many. It cannot be accepted.
+pub const EXCESS: &str = "too-many-copies";
+
 /// What `systole verify`, the console and the metrics show.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Table {
@@ -170,6 +173,9 @@ impl Table {
                     }
                 }
                 let name = &*model.nodes[node].name;
+                if issues.iter().all(|it| it.kind != "failed-start") {
+                    issues.extend(barred(run, subject, name));
+                }
                 issues.retain(|it| match &*it.kind {
                     // a cleanup says that it was repaired
                     "restart-loop" => has_failures(run, &subject.id, name),
@@ -200,7 +206,7 @@ impl Table {
             };
             // a resource that is banned from a node may still start there at boot, or have failed there
             let is_notable = |node: &NodeId| {
-                let counts = |it: &HostIssue| matches!(&*it.kind, "boot" | "second-copy");
+                let counts = |it: &HostIssue| matches!(&*it.kind, "boot" | "second-copy" | "running");
                 report(*node).is_ok_and(|it| it.issues.iter().any(counts))
             };
             let mut nodes = subjects.hosts(index) | &active;
@@ -208,10 +214,10 @@ impl Table {
                 Vec::from_iter(reports.keys().copied().filter(|it| !nodes.contains(it) && is_notable(it)));
             let mut cells = BTreeMap::from_iter(nodes.iter().copied().map(cell));
             for (name, mut it) in banned.iter().copied().map(cell) {
-                it.issues.retain(|it| matches!(&*it.kind, "boot" | "second-copy"));
-                cells.extend(
-                    (!it.issues.is_empty()).then_some((name, Cell { state: CellState::Warning, ..it })),
-                );
+                it.issues.retain(|it| matches!(&*it.kind, "boot" | "second-copy" | "running"));
+                let runs = it.issues.iter().any(|it| it.impact == Impact::Outage);
+                it.state = if runs { CellState::Failed } else { CellState::Warning };
+                cells.extend((!it.issues.is_empty()).then_some((name, it)));
             }
             nodes.extend(banned);
             used.append(&mut nodes);
@@ -244,6 +250,19 @@ fn place(run: &Run<'_>, instance: scheduler::model::ResourceId, only_serving: bo
         Some(container) => run.working[container.index()].map(|(host, _)| host),
         None => Some(node),
     }
+}
+
+/// The issue for a node that the resource's fail count keeps it off.
+fn barred(run: &Run<'_>, subject: &subjects::Subject, node: &str) -> Option<HostIssue> {
+    let (id, threshold) =
+        (&subject.id, run.model.resources[subject.instances[0]].migration_threshold.value());
+    let mut own = run.fail_counts.iter().filter(|it| it.node == node && cib::base_name(&it.resource) == id);
+    own.any(|it| threshold > 0 && it.count >= threshold).then(|| {
+        let text = format!("{id} has failed here, and may not run here until it is cleaned up");
+        let fix =
+            format!("fix the cause, which 'systole why {id}' shows; then run 'pcs resource cleanup {id}'");
+        HostIssue::new("fail-count", "", Impact::Risk, text, fix)
+    })
 }
 
 pub(super) fn has_failures(run: &Run<'_>, id: &str, node: &str) -> bool {

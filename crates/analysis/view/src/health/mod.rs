@@ -3,9 +3,11 @@
 //! It answers two questions for each [`Service`]: is it up, and could it fail over now? The first takes one run of the
 //! scheduler, the second one more for each host that runs a service.
 
+mod addresses;
 pub mod copies;
 mod differences;
 mod evidence;
+mod excess;
 mod failover;
 mod findings;
 pub mod hosts;
@@ -17,13 +19,14 @@ pub(crate) mod storage;
 pub mod subjects;
 mod verdict;
 
+pub use excess::Excess;
 pub use findings::Finding;
 pub use service::{Service, State};
 pub use standby::{needs_peers, waits_for_standby};
 pub use storage::uses_locks;
-pub use verdict::Level;
+pub use verdict::{Level, abridged};
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Cib;
 use cib::iso8601::Clock;
@@ -37,7 +40,10 @@ use crate::why::{self, Cause, Facts, Readiness, Shortcoming, Why};
 /// The state of a cluster. Each list has a cause only once.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Health {
+    /// Sorted by id.
     pub services: Vec<Service>,
+    /// The floating addresses, by [`Service::top`].
+    pub addresses: BTreeMap<String, BTreeSet<String>>,
     /// What is wrong now, and nobody asked for.
     pub problems: Vec<Finding>,
     /// What an administrator asked for: disabled resources, standby, maintenance.
@@ -64,6 +70,20 @@ pub struct Health {
 }
 
 impl Health {
+    /// By the name of a primitive or an instance.
+    pub fn service(&self, id: &str) -> Option<&Service> {
+        self.services
+            .binary_search_by(|it| (*it.id).cmp(cib::base_name(id)))
+            .ok()
+            .map(|at| &self.services[at])
+    }
+
+    /// A problem of the service that only a host knows, such as a restart loop.
+    pub fn outage(&self, service: &Service) -> Option<&Cause> {
+        let mut reported = self.problems.iter().filter(|it| it.cause.issue_kind().is_some());
+        reported.find(|it| it.resources.contains(&service.id)).map(|it| &it.cause)
+    }
+
     /// The waits that are not listed as problems already.
     pub fn other_waits(&self) -> impl Iterator<Item = &why::ClusterWait> {
         self.facts.waiting.iter().filter(|wait| self.problems.iter().all(|it| it.cause != wait.cause()))
@@ -102,16 +122,16 @@ pub fn bound(cib: &Cib, now: Clock) -> Vec<String> {
     subjects.all.iter().enumerate().filter(is_bound).map(|(_, it)| it.id.clone()).collect()
 }
 
-/// The services that are up, and would be stopped for good by the remedy for a cause.
-pub fn stopped_by_remedy(cib: &Cib, now: Clock, cause: &Cause) -> Vec<String> {
+/// The services that are up, and would be stopped for good by a remedy.
+pub fn stopped_by_remedy(cib: &Cib, now: Clock, remedy: &why::Remedy) -> Vec<String> {
     let (facts, mut changed) = (Facts::default(), cib.clone());
-    cause.remedy().apply(&mut changed);
+    remedy.apply(&mut changed);
     let staying = |cib| {
         let run = Run::new(cib, now, &facts);
         let all = service::instances(&run.model).into_iter();
         let staying =
             all.filter(|(_, instances)| instances.iter().any(|it| service::will_serve(&run.model, *it)));
-        std::collections::BTreeSet::from_iter(staying.map(|(id, _)| id.to_owned()))
+        BTreeSet::from_iter(staying.map(|(id, _)| id.to_owned()))
     };
     Vec::from_iter(&staying(cib) - &staying(&changed))
 }
@@ -145,7 +165,7 @@ pub fn explain(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Fact
             of_hosts
                 .map(|it| &it.0)
                 .chain(doubled)
-                .map(|it| format!("{}. Fix: {}", it.sentence(), it.advice())),
+                .map(|it| format!("{}. Fix: {}", it.sentence(), it.advice(facts.manager))),
         );
         part.remarks.extend(
             service
@@ -179,7 +199,12 @@ fn of_run(mut run: Run<'_>) -> Health {
     let (wished, mut problems) = found.into_iter().partition(|it| it.cause.is_requested());
     let pending = pending::take(&mut run.model, &mut problems);
     services.iter_mut().for_each(|it| it.note_failed_checks(&outages));
+    excess::note_reported(&run, &outages, &mut services);
+    let mut table = evidence.table;
+    table.iter_mut().for_each(|it| excess::mark(it, &services));
     problems.extend(outages);
+    problems.sort_by_key(|it| !it.cause.is_second_copy());
+    let addresses = addresses::all(&mut run.model);
     let hosts = || run.model.nodes.values().filter(|node| !node.is_guest());
     // a refusal that a problem explains is not a second problem
     let mut facts = run.facts.clone();
@@ -195,7 +220,8 @@ fn of_run(mut run: Run<'_>) -> Health {
         wished,
         pending,
         risks,
-        hosts: evidence.table,
+        hosts: table,
+        addresses,
         waits: why::waits::all(&run),
         failover_blocked: findings::of_failover(&services, |it| matches!(it, Readiness::Blocked(_))),
         failover_unknown: findings::of_failover(&services, |it| matches!(it, Readiness::Unknown(_))),

@@ -5,7 +5,6 @@ use std::mem::discriminant;
 
 use cib::value::Role;
 use scheduler::model::{Id, Model, NodeId, ResourceId};
-use scheduler::state::{ExtraCopies, extra_copies};
 
 use crate::why::run::{Run, planned};
 use crate::why::search::{Search, here, promotable_around, shortfall};
@@ -29,6 +28,10 @@ pub struct Service {
     pub bound_to: Option<String>,
     /// It runs, but waits for the locks of a lost node.
     pub is_locked: bool,
+    /// It was up when its maintenance began, and no monitor has run since.
+    pub is_unmonitored: bool,
+    /// It has more copies or primaries than allowed, which is always critical.
+    pub excess: Option<super::Excess>,
     pub(super) instances: Vec<ResourceId>,
 }
 
@@ -58,6 +61,11 @@ impl State {
 }
 
 impl Service {
+    /// As in JSON.
+    pub fn state_name(&self) -> &'static str {
+        if self.is_unmonitored && self.excess.is_none() { "unknown" } else { self.state.name() }
+    }
+
     pub fn should_run(&self) -> bool {
         self.state != State::Disabled
     }
@@ -91,15 +99,7 @@ impl Service {
 pub(super) fn all(run: &Run<'_>) -> Vec<Service> {
     let mut all =
         Vec::from_iter(instances(&run.model).into_iter().map(|(id, instances)| assess(run, id, instances)));
-    for ExtraCopies { resource, nodes, promoted } in extra_copies(&run.model) {
-        let Ok(at) = all.binary_search_by(|it| it.id.cmp(&resource)) else { continue };
-        let it = &mut all[at];
-        it.state = if it.state == State::Up { State::Degraded } else { it.state };
-        // with `multiple-active=block` that is said already
-        if !it.obstacles.iter().any(|it| matches!(it.cause, Cause::SeveralTimes { .. })) {
-            it.obstacles.push(here(Cause::RunsTwice { resource, nodes, promoted }));
-        }
-    }
+    super::excess::note_known(run, &mut all);
     all
 }
 
@@ -149,8 +149,19 @@ fn assess(run: &Run<'_>, id: &str, instances: Vec<ResourceId>) -> Service {
         failover: Readiness::NotApplicable,
         bound_to: None,
         is_locked,
+        is_unmonitored: matches!(state, State::Up | State::Degraded)
+            && instances
+                .iter()
+                .filter(|it| serves_on(run, **it).is_some())
+                .all(|it| in_maintenance(run, *it)),
+        excess: None,
         instances,
     }
+}
+
+fn in_maintenance(run: &Run<'_>, instance: ResourceId) -> bool {
+    run.model.resources[instance].maintenance
+        || run.working[instance.index()].is_some_and(|(node, _)| run.model.nodes[node].maintenance)
 }
 
 fn needs_promotion(model: &Model, instance: ResourceId) -> bool {

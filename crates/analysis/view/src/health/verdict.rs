@@ -36,6 +36,13 @@ impl Health {
         self.problems.len() + self.facts.complaints.len()
     }
 
+    /// A service has too many copies, or a problem keeps one down.
+    pub fn is_critical(&self) -> bool {
+        let is_down = |id: &String| self.service(id).is_some_and(Service::is_down);
+        self.services.iter().any(|it| it.excess.is_some())
+            || self.problems.iter().any(|it| it.cause.is_second_copy() || it.resources.iter().any(is_down))
+    }
+
     pub fn level(&self) -> Level {
         match self.can_fail_over() {
             _ if self.problem_count() > 0 => Level::Problem,
@@ -117,6 +124,15 @@ impl Health {
         crate::plain::plain(&(line + &clause(". Waiting: ", &waits))).into_owned()
     }
 
+    /// What administrators have asked for, a few words each.
+    pub fn overrides(&self) -> Vec<String> {
+        let words = |it: &Finding| match &it.cause {
+            Cause::TargetRole { on, .. } => format!("{on} {}", self.short(&it.cause)),
+            cause => self.short(cause),
+        };
+        self.wished.iter().map(words).collect()
+    }
+
     fn problem_line(&self) -> String {
         let findings = self.problems.iter().map(|it| self.with_resources(it));
         let all = abridged(findings.chain(self.facts.complaints.iter().map(Complaint::short)), "; ");
@@ -167,7 +183,8 @@ impl Finding {
     }
 }
 
-fn abridged(mut all: impl Iterator<Item = String>, separator: &str) -> String {
+/// The first few, and how many more there are.
+pub fn abridged(mut all: impl Iterator<Item = String>, separator: &str) -> String {
     let first = all.by_ref().take(LISTED).collect::<Vec<_>>().join(separator);
     match all.count() {
         0 => first,

@@ -3,7 +3,7 @@
 use serde_json::{Value, json as value};
 
 use super::{Moment, Preview, Service, Step, text};
-use crate::why::{obstacles_as_json, shortfall_word};
+use crate::why::{Manager, obstacles_as_json, shortfall_word};
 
 /// The whole preview; `summary` has the lines of the text.
 pub fn json(preview: &Preview) -> Value {
@@ -11,7 +11,7 @@ pub fn json(preview: &Preview) -> Value {
         value!({
             "resource": it.name,
             "shortfall": shortfall_word(it.shortfall),
-            "obstacles": obstacles_as_json(&it.obstacles),
+            "obstacles": obstacles_as_json(&it.obstacles, Manager::Systole),
         })
     });
     let fenced = preview.fenced.iter().map(|it| {

@@ -162,7 +162,7 @@ fn down(all: &[&Shortcoming], state: &str, lines: &mut Vec<String>) {
     }
     for (cause, names) in causes {
         lines.push(format!("{} {state}: {}", list(&names), cause.sentence()));
-        lines.push(format!("  -> {}", cause.labelled_advice()));
+        lines.push(format!("  -> {}", cause.labelled_advice(crate::why::Manager::Systole)));
     }
 }
 

@@ -6,20 +6,23 @@ use serde_json::{Value, json};
 use super::monitor::primitives;
 use super::{NodeStatus, PrimitiveStatus, Status, text};
 use crate::health::{Finding, Health, Service};
-use crate::why::{Complaint, Risk, obstacles_as_json, readiness_as_json, shortfall_word};
+use crate::why::{Complaint, Manager, Remedy, Risk, obstacles_as_json, readiness_as_json, shortfall_word};
 
 /// Verdict, nodes and primitives; each that is not as wished with what is in its way and the commands that mend it.
 pub fn json(status: &Status, health: &Health) -> Value {
-    let findings = |findings: &[Finding]| findings.iter().map(finding).collect::<Vec<Value>>();
-    let complaint = |it: &Complaint| json!({ "text": it.text, "resources": [], "command": Complaint::COMMAND, "risk": Risk::Safe });
+    let manager = health.facts.manager;
+    let findings =
+        |findings: &[Finding]| findings.iter().map(|it| finding(it, manager)).collect::<Vec<Value>>();
+    let complaint = |it: &Complaint| json!({ "text": it.text, "resources": [], "command": Remedy::ShowWarnings.command(manager), "risk": Risk::Safe });
     let problems: Vec<Value> =
         findings(&health.problems).into_iter().chain(health.facts.complaints.iter().map(complaint)).collect();
     json!({
         "verdict": health.verdict(),
         "well": health.problem_count() == 0,
         "level": health.level().name(),
+        "critical": health.is_critical(),
         "can_fail_over": health.can_fail_over(),
-        "services": health.services.iter().map(service).collect::<Vec<Value>>(),
+        "services": health.services.iter().map(|it| service(it, health)).collect::<Vec<Value>>(),
         "problems": problems,
         "wished": findings(&health.wished),
         "risks": findings(&health.risks),
@@ -33,23 +36,41 @@ pub fn json(status: &Status, health: &Health) -> Value {
     })
 }
 
-fn finding(it: &Finding) -> Value {
+fn finding(it: &Finding, manager: Manager) -> Value {
     json!({
         "text": it.cause.short(),
         "detail": it.cause.sentence(),
         "resources": it.resources,
-        "command": it.cause.advice(),
+        "command": it.cause.advice(manager),
         "risk": it.cause.risk(),
     })
 }
 
-fn service(it: &Service) -> Value {
+/// A root cause, with what follows from it.
+pub fn root_cause(it: &crate::findings::Problem, manager: Manager) -> Value {
+    json!({
+        "number": it.root.number,
+        "severity": it.severity.name(),
+        "text": it.root.what,
+        "nodes": Vec::from_iter(it.root.node.iter().chain(&it.also_on)),
+        "details": it.details,
+        "resources": it.resources,
+        "down": it.down,
+        "cannot_fail_over": it.blocked,
+        "command": it.root.remedy.command(manager),
+        "risk": it.root.risk,
+    })
+}
+
+fn service(it: &Service, health: &Health) -> Value {
     json!({
         "id": it.id,
-        "state": it.state.name(),
+        "state": it.state_name(),
         "hosts": it.hosts,
-        "obstacles": obstacles_as_json(&it.obstacles),
-        "failover": readiness_as_json(&it.failover),
+        "addresses": Vec::from_iter(health.addresses.get(&it.top).into_iter().flatten()),
+        "too_many_copies": it.excess.is_some(),
+        "obstacles": obstacles_as_json(&it.obstacles, health.facts.manager),
+        "failover": readiness_as_json(&it.failover, health.facts.manager),
         "bound_to": it.bound_to,
     })
 }
@@ -73,6 +94,6 @@ fn primitive(it: &PrimitiveStatus, health: &Health) -> Value {
         "managed": it.common.managed,
         "failed": it.common.failed,
         "shortfall": short.map(|short| shortfall_word(short.shortfall)),
-        "obstacles": short.map(|short| obstacles_as_json(&short.obstacles)).unwrap_or_default(),
+        "obstacles": short.map(|short| obstacles_as_json(&short.obstacles, health.facts.manager)).unwrap_or_default(),
     })
 }

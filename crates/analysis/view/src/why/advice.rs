@@ -1,7 +1,7 @@
 //! What users are told to do about a cause (rule 5b.17). A command is offered only if it is safe for the data.
 
 use super::words::list;
-use super::{Cause, FenceTrouble, Guard, NodeTrouble, Remedy};
+use super::{Cause, FenceTrouble, Guard, Manager, NodeTrouble, Remedy};
 
 /// What a remedy can cost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
@@ -28,18 +28,28 @@ impl Risk {
 
 impl Cause {
     /// What to do: a command that is safe to run, or else the [explanation](Cause::explanation).
-    pub fn advice(&self) -> String {
-        self.explanation().unwrap_or_else(|| self.remedy().command())
+    pub fn advice(&self, manager: Manager) -> String {
+        self.offered_remedy(manager).command(manager)
+    }
+
+    /// The same as data.
+    pub fn offered_remedy(&self, manager: Manager) -> Remedy {
+        self.explanation(manager).map_or_else(|| self.remedy(), Remedy::Steps)
+    }
+
+    /// Whether it gets an explanation in place of a command.
+    pub fn has_explanation(&self) -> bool {
+        self.explanation(Manager::default()).is_some()
     }
 
     /// [`Cause::advice`] with its risk.
-    pub fn labelled_advice(&self) -> String {
-        self.risk().label(&self.advice())
+    pub fn labelled_advice(&self, manager: Manager) -> String {
+        self.risk().label(&self.advice(manager))
     }
 
     /// The risk of removing the cause by hand.
     pub fn risk(&self) -> Risk {
-        if self.data_warning().is_some() {
+        if self.data_warning(Manager::default()).is_some() {
             return Risk::DataLoss;
         }
         match (self, self.remedy()) {
@@ -67,19 +77,19 @@ impl Cause {
     }
 
     /// What is shown where there is no command or button.
-    pub fn explanation(&self) -> Option<String> {
-        self.data_warning().or_else(|| self.manual_steps())
+    pub fn explanation(&self, manager: Manager) -> Option<String> {
+        self.data_warning(manager).or_else(|| self.manual_steps(manager))
     }
 
     /// Work that no single command does.
-    fn manual_steps(&self) -> Option<String> {
+    fn manual_steps(&self, manager: Manager) -> Option<String> {
         Some(match self {
             Cause::Banned { guard: Some(Guard::Attributes { values, .. }), node, .. } => format!(
                 "check what sets {} on {node}, and fix the condition that it reports; the rule follows the value",
                 list(&values.keys().cloned().collect::<Vec<_>>())
             ),
-            Cause::Health { .. } => self.remedy().command(),
-            Cause::Fencing { node, trouble, .. } => repair_fencing(node, trouble),
+            Cause::Health { .. } => self.remedy().command(manager),
+            Cause::Fencing { node, trouble, .. } => repair_fencing(node, trouble, manager),
             Cause::FencingLoop { node, details } => format!(
                 "{}fix the cause on {node}. Then run 'pcs stonith history cleanup {node}' and start the cluster there",
                 if details.kept_out {
@@ -120,7 +130,7 @@ impl Cause {
 
     /// Why forcing the obstacle away can lose data, and what to do instead. Whoever set an obstacle to a promotion may have
     /// known that the replica is behind, so all of them count.
-    fn data_warning(&self) -> Option<String> {
+    fn data_warning(&self, manager: Manager) -> Option<String> {
         Some(match self {
             Cause::Banned { guard: Some(Guard::Drbd { current }), node, .. } => format!(
                 "promoting this copy can lose data, so leave the constraint in place. DRBD lifts it by itself after the \
@@ -129,7 +139,7 @@ impl Cause {
                 list(current)
             ),
             Cause::Banned { promoted: true, guard: Some(Guard::Attributes { .. }), .. } => {
-                format!("promoting a replica that is behind loses data; {}", self.manual_steps()?)
+                format!("promoting a replica that is behind loses data; {}", self.manual_steps(manager)?)
             }
             Cause::Fencing { node, needed: true, .. } => format!(
                 "fix the fence device, then run 'pcs stonith fence {node}'. Confirming the fencing by hand corrupts data \
@@ -169,7 +179,7 @@ impl Cause {
             | Cause::FencingAwaited { .. }
             | Cause::Node { state: NodeTrouble::Unclean | NodeTrouble::Failed, .. }
             | Cause::NoQuorum { votes: Some(super::Votes { wait_for_all: true, .. }), .. } => {
-                self.remedy().command()
+                self.remedy().command(manager)
             }
             Cause::Full { unique: false, resource, .. } => format!(
                 "nothing to do: two instances of {resource} on one node would share their data. More instances need \
@@ -180,25 +190,24 @@ impl Cause {
     }
 }
 
-fn repair_fencing(node: &str, trouble: &FenceTrouble) -> String {
+fn repair_fencing(node: &str, trouble: &FenceTrouble, manager: Manager) -> String {
+    let test = |status_only| Remedy::TestFencing { node: node.to_owned(), status_only }.command(manager);
     match trouble {
         FenceTrouble::Impossible { .. } => {
-            format!("add or enable a fence device for {node}; 'systole fence status' shows what is missing")
+            format!(
+                "add or enable a fence device for {node}; '{}' shows what is missing",
+                Remedy::ShowFencing.command(manager)
+            )
         }
         FenceTrouble::Distrusted { devices } => format!(
             "correct the address or plug of {} with 'pcs stonith update', or repair the device. Then start the cluster on \
-             {node} and run 'systole fence test {node}', which resets the node",
+             {node} and run '{}', which resets the node",
             list(devices),
-            node = api::shell_word(node)
+            test(false)
         ),
         FenceTrouble::Failed { .. } => {
-            format!(
-                "fix the fence device, then run 'systole fence test {node}', which resets the node",
-                node = api::shell_word(node)
-            )
+            format!("fix the fence device, then run '{}', which resets the node", test(false))
         }
-        FenceTrouble::Unverified => {
-            format!("run 'systole fence test {node} --status-only'", node = api::shell_word(node))
-        }
+        FenceTrouble::Unverified => format!("run '{}'", test(true)),
     }
 }

@@ -8,13 +8,12 @@ use cib::status::{HistoryEntry, MemberState, NodeState, PeerState, TicketState};
 use cib::value::{Score, ScoreText, parse_integer};
 
 use super::cause::NodeTrouble;
-use super::remedy::Remedy;
+use super::remedy::{Remedy, Target};
 
-impl Remedy {
-    /// Changes the CIB as the remedy does.
-    pub fn apply(&self, cib: &mut Cib) {
-        match self {
-            Remedy::Wait | Remedy::Manual => {}
+impl Target for Cib {
+    fn take(&mut self, remedy: &Remedy) -> Option<()> {
+        let cib = self;
+        match remedy {
             Remedy::AddFenceDevice => configuration(cib).resources.push(fence_device()),
             Remedy::Option { name, value } => set(&mut configuration(cib).cluster_properties, name, value),
             Remedy::Quorum { missing, unblock } => {
@@ -64,7 +63,9 @@ impl Remedy {
                 remove_attribute(cib, node, "shutdown");
             }
             Remedy::More { resource, setting, value } => more_instances(cib, resource, setting, *value),
+            _ => return None,
         }
+        Some(())
     }
 }
 
@@ -184,7 +185,7 @@ fn bring_back(cib: &mut Cib, node: &str, state: NodeTrouble) {
             state_of(cib, node).history.retain(|history| !history.entries.iter().any(is_failed));
         }
         NodeTrouble::Unclean | NodeTrouble::Failed => {
-            Remedy::ConfirmFenced { node: node.to_owned() }.apply(cib)
+            Remedy::ConfirmFenced { node: node.to_owned() }.apply(cib);
         }
     }
 }

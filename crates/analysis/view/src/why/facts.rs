@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::{Cause, NodeTrouble, Obstacle, Remedy, Votes};
+use super::{Cause, Manager, NodeTrouble, Obstacle, Remedy, Votes};
 
 /// How many words of a complaint a summary quotes.
 const QUOTED_WORDS: usize = 12;
@@ -12,6 +12,9 @@ const QUOTED_WORDS: usize = 12;
 /// What is known beside the CIB's resources and their state.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Facts {
+    pub manager: Manager,
+    /// The cluster nodes whose fencing is not known to work.
+    pub untested: Vec<(String, Unproven)>,
     /// Only while quorum is missing.
     pub votes: Option<Votes>,
     /// `None` without Corosync's figures.
@@ -59,6 +62,9 @@ pub struct ClusterWait {
     pub deadline: Option<i64>,
     /// All remedies, in one sentence.
     pub advice: String,
+    /// The same one by one.
+    #[serde(skip)]
+    pub remedies: Vec<String>,
 }
 
 impl ClusterWait {
@@ -107,6 +113,15 @@ impl FenceTrouble {
     }
 }
 
+/// Why the fencing of a node is not known to work.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Unproven {
+    Never,
+    DevicesChanged,
+    /// A device reported success while the node kept running.
+    Failed,
+}
+
 /// A node was fenced repeatedly for one reason, each time soon after it joined.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -123,11 +138,15 @@ pub struct Complaint {
     /// The reporting node.
     pub node: String,
     pub text: String,
+    pub subject: Option<api::ProblemSubject>,
 }
 
 impl Complaint {
-    /// Where to read more.
-    pub const COMMAND: &str = "systole events --severity warning";
+    /// What to do, if a service may run twice.
+    pub fn second_copy_advice(&self) -> Option<String> {
+        let it = self.subject.as_ref().filter(|it| !it.second_copies.is_empty())?;
+        Some(format!("switch {} off now, and check the data of {}", it.node, it.second_copies.join(", ")))
+    }
 
     pub fn short(&self) -> String {
         match self.text.match_indices(' ').nth(QUOTED_WORDS - 1) {

@@ -2,14 +2,15 @@
 
 use serde_json::{Value, json};
 
-use super::{Contribution, Obstacle, Readiness, ResourceWhy, Shortfall, Why};
+use super::{Contribution, Manager, Obstacle, Readiness, ResourceWhy, Shortfall, Why};
 
 /// The answer as JSON: a list of resources, each with what is in its way and the commands that mend it.
 pub fn json(why: &Why) -> Value {
-    Value::Array(why.parts.iter().map(part).collect())
+    Value::Array(why.parts.iter().map(|it| part(it, why.manager)).collect())
 }
 
-fn part(part: &ResourceWhy) -> Value {
+fn part(part: &ResourceWhy, manager: Manager) -> Value {
+    let obstacles = |all: &[Obstacle]| obstacles(all, manager);
     let nodes = part.nodes.iter().map(|node| {
         json!({
             "name": node.name,
@@ -45,7 +46,7 @@ fn part(part: &ResourceWhy) -> Value {
         }),
         "remarks": part.remarks,
         "fast_detection": part.fast_detection,
-        "failover": readiness(&part.failover),
+        "failover": readiness(&part.failover, manager),
         "actions": actions.collect::<Vec<Value>>(),
         "nodes": nodes.collect::<Vec<Value>>(),
     })
@@ -56,12 +57,12 @@ fn parts(contributions: &[Contribution]) -> Vec<Value> {
 }
 
 /// Each with its typed form, a sentence and what to type.
-pub fn obstacles(obstacles: &[Obstacle]) -> Vec<Value> {
+pub fn obstacles(obstacles: &[Obstacle], manager: Manager) -> Vec<Value> {
     let one = |it: &Obstacle| {
         let mut value = serde_json::to_value(it).unwrap_or_default();
         if let Value::Object(fields) = &mut value {
             fields.insert("text".to_owned(), it.sentence().into());
-            fields.insert("command".to_owned(), it.cause.advice().into());
+            fields.insert("command".to_owned(), it.cause.advice(manager).into());
             fields.insert("risk".to_owned(), json!(it.cause.risk()));
         }
         value
@@ -80,7 +81,7 @@ pub fn shortfall(it: Shortfall) -> &'static str {
 }
 
 /// Its state and obstacles; null for a service that is not up.
-pub fn readiness(it: &Readiness) -> Value {
+pub fn readiness(it: &Readiness, manager: Manager) -> Value {
     let it = it.actual();
-    json!(it.name().map(|state| json!({ "state": state, "obstacles": obstacles(it.obstacles()) })))
+    json!(it.name().map(|state| json!({ "state": state, "obstacles": obstacles(it.obstacles(), manager) })))
 }

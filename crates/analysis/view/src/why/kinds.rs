@@ -36,7 +36,7 @@ impl Cause {
     }
 
     /// An operation failed.
-    pub(crate) fn is_failure(&self) -> bool {
+    pub fn is_failure(&self) -> bool {
         matches!(
             self,
             Cause::Failed { .. }
@@ -99,6 +99,39 @@ impl Cause {
             Cause::Host { issue, .. } => Some(issue.key()),
             Cause::Bound { .. } => Some("bound".to_owned()),
             _ => None,
+        }
+    }
+
+    /// A copy runs that should not.
+    pub fn is_second_copy(&self) -> bool {
+        matches!(self, Cause::RunsTwice { .. } | Cause::SeveralTimes { .. })
+            || self.issue_kind() == Some("running")
+    }
+
+    /// Of an issue that a host has found.
+    pub fn issue_kind(&self) -> Option<&str> {
+        if let Cause::Host { issue, .. } = self { Some(&issue.kind) } else { None }
+    }
+
+    /// The node that it is about, or on which it holds for a resource.
+    pub fn place(&self) -> Option<&str> {
+        match self {
+            Cause::Failed { node, .. }
+            | Cause::Threshold { node, .. }
+            | Cause::AgentMissing { node, .. }
+            | Cause::Recovering { node, .. }
+            | Cause::Capacity { node, .. }
+            | Cause::Banned { node, .. }
+            | Cause::NotAllowed { node, .. }
+            | Cause::Apart { node, .. }
+            | Cause::Tied { node, .. }
+            | Cause::NoPromotionScore { node, .. }
+            | Cause::Locked { node, .. }
+            | Cause::Unchecked { node, .. }
+            | Cause::Detour { node }
+            | Cause::Probing { node }
+            | Cause::StaleCopy { node, .. } => Some(node),
+            _ => self.node(),
         }
     }
 

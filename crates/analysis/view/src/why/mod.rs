@@ -8,6 +8,7 @@
 mod advice;
 mod cause;
 mod change;
+mod edit;
 mod explain;
 mod facts;
 pub(crate) mod guard;
@@ -26,14 +27,14 @@ mod words;
 pub(crate) use self::change::mark_fenced;
 pub use advice::Risk;
 pub use cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
-pub use facts::{ClusterWait, Complaint, Facts, FenceTrouble, FencingLoop};
+pub use facts::{ClusterWait, Complaint, Facts, FenceTrouble, FencingLoop, Unproven};
 pub use guard::Guard;
 pub use json::{
     json, obstacles as obstacles_as_json, readiness as readiness_as_json, shortfall as shortfall_word,
 };
 pub use prospect::{Prospect, prospect};
 pub use readiness::Readiness;
-pub use remedy::Remedy;
+pub use remedy::{Manager, Remedy, Target};
 pub use search::Shortfall;
 pub use text::{Style, lines, text};
 pub use waits::Wait;
@@ -49,6 +50,7 @@ use run::Run;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Why {
     pub parts: Vec<ResourceWhy>,
+    pub manager: Manager,
 }
 
 /// The answer about one primitive or instance.
@@ -170,7 +172,7 @@ pub(crate) fn answer(run: &mut Run<'_>, id: &str, node: Option<&str>) -> Option<
             part.obstacles.iter().filter_map(|it| Some((it.cause.short(), facts.author(&it.cause)?)));
         part.remarks.extend(authors.map(|(what, author)| format!("{what}: {author}")).collect::<Vec<_>>());
     }
-    Some(Why { parts })
+    Some(Why { parts, manager: facts.manager })
 }
 
 /// What people mean by `id`. Where the instances of a clone are all different, none of them has the name that the
@@ -190,7 +192,10 @@ pub fn all(cib: &Cib, now: Clock) -> Why {
     let ids = cib.configuration.resources.iter();
     let resources: Vec<ResourceId> =
         ids.filter_map(|it| scheduler::state::find_resource(&run.model, &it.id)).collect();
-    Why { parts: resources.into_iter().flat_map(|resource| run.parts(resource)).collect() }
+    Why {
+        parts: resources.into_iter().flat_map(|resource| run.parts(resource)).collect(),
+        manager: facts.manager,
+    }
 }
 
 /// A resource that is not as wished, and will not be after the next plan, or waits for something.

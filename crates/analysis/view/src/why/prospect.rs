@@ -35,7 +35,7 @@ pub fn prospect(cib: &Cib, now: Clock, ids: &BTreeSet<String>, first: &[Obstacle
         if open.is_empty() || open.iter().any(is_awaited) {
             return None;
         }
-        open.iter().for_each(|it| it.cause.remedy().apply(&mut changed));
+        open.iter().for_each(|it| _ = it.cause.remedy().apply(&mut changed));
         let run = Run::new(&changed, now, &facts);
         if let Some(better) = ids.iter().find(|id| !falls_short(&run, id)) {
             return Some(reached(&run, better, more));
@@ -96,7 +96,7 @@ impl Tried {
         let ids = BTreeSet::from([part.id.clone()]);
         let try_it = || {
             // no outcome is promised for forcing a safeguard away
-            let is_safeguard = |it: &Obstacle| it.cause.explanation().is_some();
+            let is_safeguard = |it: &Obstacle| it.cause.has_explanation();
             if part.obstacles.iter().any(is_safeguard) {
                 return None;
             }

@@ -3,6 +3,30 @@
 use api::shell_word;
 
 use super::cause::NodeTrouble;
+use crate::health::subjects::ACCEPTED;
+
+/// The cluster manager under which a command has to work.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Manager {
+    #[default]
+    Systole,
+    Pacemaker,
+}
+
+impl Manager {
+    fn unit(self) -> &'static str {
+        match self {
+            Manager::Systole => "systole",
+            Manager::Pacemaker => "pacemaker",
+        }
+    }
+}
+
+/// A copy on which remedies are tried: a typed CIB for those of causes, and the XML for those of configuration advice.
+pub trait Target {
+    /// `None` if the object is missing, or the remedy changes nothing in such a copy.
+    fn take(&mut self, remedy: &Remedy) -> Option<()>;
+}
 
 /// One thing that an administrator can do.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -11,6 +35,44 @@ pub enum Remedy {
     Wait,
     /// Work outside the CIB, which [`super::Cause::explanation`] describes.
     Manual,
+    /// Work in words, or a command that is not tried on a copy.
+    Steps(String),
+    ShowWarnings,
+    ShowFencing,
+    /// Shows why the resource has failed, and then cleans it up.
+    ReviewFailures(String),
+    TestFencing {
+        node: String,
+        status_only: bool,
+    },
+    /// Declares a finding as intended.
+    Accept {
+        resource: String,
+        key: String,
+    },
+    /// As a preview, where the manager has one. Without a name, for the whole cluster.
+    EndMaintenance {
+        name: Option<String>,
+        is_node: bool,
+    },
+    ResourceDefault(&'static str, String),
+    /// A resource, and one of its meta attributes.
+    Meta(String, &'static str, String),
+    /// A fence device, and one of its parameters.
+    Device(String, &'static str, String),
+    /// A resource, the operation's name, and its other attributes.
+    AddOperation(String, String, Vec<(&'static str, String)>),
+    /// One attribute of an element, by tag and id. `pcs resource update` would reset the others.
+    Attribute {
+        tag: &'static str,
+        id: String,
+        name: &'static str,
+        value: String,
+    },
+    /// The dependent resource and its primary.
+    Colocate(String, String),
+    /// The second starts after the promotion of the first.
+    AfterPromotion(String, String),
     AddFenceDevice,
     Option {
         name: String,
@@ -90,13 +152,91 @@ pub enum Remedy {
 }
 
 impl Remedy {
-    pub(super) fn option(name: &str, value: &str) -> Remedy {
+    pub(crate) fn option(name: &str, value: &str) -> Remedy {
         Remedy::Option { name: name.to_owned(), value: value.to_owned() }
     }
 
+    /// The test that resets the node.
+    pub fn test_fencing(node: &str) -> Remedy {
+        Remedy::TestFencing { node: node.to_owned(), status_only: false }
+    }
+
+    /// Does to a copy what the command does to the cluster. False if it cannot.
+    pub fn apply(&self, target: &mut impl Target) -> bool {
+        target.take(self).is_some()
+    }
+
     /// What to type; what has to be done first, or can be done instead, is said around it.
-    pub(super) fn command(&self) -> String {
+    pub fn command(&self, manager: Manager) -> String {
+        let special = (manager == Manager::Pacemaker).then(|| self.for_pacemaker()).flatten();
+        special.unwrap_or_else(|| self.usual_command(manager))
+    }
+
+    /// Where the usual command needs Systole's daemon.
+    fn for_pacemaker(&self) -> Option<String> {
+        Some(match self {
+            Remedy::Wait => "crm_mon".to_owned(),
+            Remedy::ShowWarnings => "systole incidents".to_owned(),
+            Remedy::ShowFencing => "pcs stonith config".to_owned(),
+            Remedy::AddFenceDevice => "pcs stonith create …".to_owned(),
+            Remedy::TestFencing { node, status_only } => {
+                format!(
+                    "stonith_admin --{} {}",
+                    if *status_only { "list" } else { "reboot" },
+                    shell_word(node)
+                )
+            }
+            Remedy::Accept { resource, key } => format!("pcs resource meta {resource} {ACCEPTED}={key}"),
+            Remedy::EndMaintenance { name: None, .. } => "pcs property set maintenance-mode=false".to_owned(),
+            Remedy::EndMaintenance { name: Some(node), is_node: true } => {
+                format!("pcs node unmaintenance {}", shell_word(node))
+            }
+            Remedy::Manage { setting, .. } if setting == "is-managed" => return None,
+            Remedy::EndMaintenance { name: Some(resource), .. } | Remedy::Manage { resource, .. } => {
+                format!("pcs resource meta {resource} maintenance=false")
+            }
+            _ => return None,
+        })
+    }
+
+    fn usual_command(&self, manager: Manager) -> String {
         match self {
+            Remedy::Steps(text) => text.clone(),
+            Remedy::ShowWarnings => "systole events --severity warning".to_owned(),
+            Remedy::ShowFencing => "systole fence status".to_owned(),
+            Remedy::ReviewFailures(resource) => {
+                format!("{}; pcs resource cleanup {resource}", Remedy::ShowWarnings.command(manager))
+            }
+            Remedy::TestFencing { node, status_only } => {
+                format!(
+                    "systole fence test {}{}",
+                    shell_word(node),
+                    if *status_only { " --status-only" } else { "" }
+                )
+            }
+            Remedy::Accept { resource, key } => format!("systole verify {resource} --accept {key}"),
+            Remedy::EndMaintenance { name: None, .. } => {
+                "pcs property set maintenance-mode=false --dry-run".to_owned()
+            }
+            Remedy::EndMaintenance { name: Some(name), .. } => {
+                format!("systole maintenance off {} --dry-run", shell_word(name))
+            }
+            Remedy::ResourceDefault(name, value) => format!("pcs resource defaults update {name}={value}"),
+            Remedy::Meta(id, name, value) => format!("pcs resource meta {id} {name}={value}"),
+            Remedy::Device(id, name, value) => format!("pcs stonith update {id} {name}={value}"),
+            Remedy::AddOperation(id, action, values) => {
+                let values = String::from_iter(values.iter().map(|(name, value)| format!(" {name}={value}")));
+                format!("pcs resource op add {id} {action}{values}")
+            }
+            Remedy::Attribute { tag, id, name, value } => {
+                format!("cibadmin --modify --xml-text '<{tag} id=\"{id}\" {name}=\"{value}\"/>'")
+            }
+            Remedy::Colocate(dependent, primary) => {
+                format!("pcs constraint colocation add {dependent} with {primary}")
+            }
+            Remedy::AfterPromotion(first, then) => {
+                format!("pcs constraint order promote {first} then start {then}")
+            }
             Remedy::Wait => cluster_types::FOLLOW.to_owned(),
             Remedy::Manual => "see docs/operate/troubleshooting.md".to_owned(),
             Remedy::AddFenceDevice => "pcs stonith create …, or: systole fence setup".to_owned(),
@@ -118,7 +258,7 @@ impl Remedy {
                 format!("pcs resource manage {resource}")
             }
             Remedy::Manage { resource, .. } => format!("systole maintenance off {resource}"),
-            Remedy::Node { node, state } => bring_back(node, *state),
+            Remedy::Node { node, state } => bring_back(node, *state, manager),
             Remedy::ConfirmFenced { node } => await_fencing(node),
             Remedy::Cleanup { resource, .. } => format!("pcs resource cleanup {resource}"),
             Remedy::Capacity { node, attribute, more } => {
@@ -182,11 +322,12 @@ fn await_fencing(node: &str) -> String {
     )
 }
 
-fn bring_back(node: &str, state: NodeTrouble) -> String {
+fn bring_back(node: &str, state: NodeTrouble, manager: Manager) -> String {
+    let unit = manager.unit();
     match state {
-        NodeTrouble::Offline => format!("start {node}: systemctl start systole there"),
+        NodeTrouble::Offline => format!("start {node}: systemctl start {unit} there"),
         NodeTrouble::Joining => {
-            format!("start the daemon on {node} if it is not starting: systemctl start systole there")
+            format!("start the daemon on {node} if it is not starting: systemctl start {unit} there")
         }
         NodeTrouble::Rolling => "wait for the roll; 'systole roll --watch' follows it".to_owned(),
         NodeTrouble::Leaving => format!("wait until it is down, then start {node} again"),
@@ -205,7 +346,10 @@ mod tests {
     #[test]
     fn the_name_of_a_node_is_one_word() {
         let (resource, node) = ("web".to_owned(), "a;b".to_owned());
-        assert_eq!(bring_back(&node, NodeTrouble::Standby), "pcs node unstandby 'a;b'");
-        assert_eq!(Remedy::Avoid { resource, node }.command(), "pcs constraint location web avoids 'a;b'");
+        assert_eq!(bring_back(&node, NodeTrouble::Standby, Manager::Systole), "pcs node unstandby 'a;b'");
+        assert_eq!(
+            Remedy::Avoid { resource, node }.command(Manager::Systole),
+            "pcs constraint location web avoids 'a;b'"
+        );
     }
 }

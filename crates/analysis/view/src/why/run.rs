@@ -38,6 +38,8 @@ pub(crate) struct Run<'c> {
     pub causes: BTreeMap<ActionId, Vec<Reason>>,
     pub without: Without<'c>,
     pub storage: Storage,
+    /// The resources that maintain a node attribute, by its name.
+    pub writers: BTreeMap<String, Vec<ResourceId>>,
 }
 
 impl<'c> Run<'c> {
@@ -57,6 +59,7 @@ impl<'c> Run<'c> {
         let working = model.resources.values().map(|it| working(&model, it)).collect();
         let fail_counts = crate::status::monitor::fail_counts(&mut model);
         let storage = Storage::of(&mut model);
+        let writers = super::search::attributes::writers(&mut model);
         let graph = scheduler::schedule(&mut model);
         let mut contributions: BTreeMap<ResourceId, Vec<usize>> = BTreeMap::new();
         for (position, part) in model.reasons.contributions.iter().enumerate() {
@@ -82,6 +85,7 @@ impl<'c> Run<'c> {
             causes,
             without,
             storage,
+            writers,
         }
     }
 

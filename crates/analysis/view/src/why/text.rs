@@ -2,7 +2,7 @@
 
 use cib::value::Role;
 
-use super::{Contribution, Obstacle, Readiness, ResourceWhy, Shortfall, Why};
+use super::{Contribution, Manager, Obstacle, Readiness, ResourceWhy, Shortfall, Why};
 
 /// What a line is, for a terminal's colours.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,26 +34,26 @@ pub fn text(why: &Why) -> String {
 /// The same line by line.
 pub fn lines(why: &Why) -> Lines {
     let mut said = Vec::new();
-    why.parts.iter().flat_map(|it| part(it, &mut said)).collect()
+    why.parts.iter().flat_map(|it| part(it, why.manager, &mut said)).collect()
 }
 
 /// `said` are the obstacles of the parts before: instances of a clone mostly share them.
-fn part<'w>(part: &'w ResourceWhy, said: &mut Vec<&'w [Obstacle]>) -> Lines {
+fn part<'w>(part: &'w ResourceWhy, manager: Manager, said: &mut Vec<&'w [Obstacle]>) -> Lines {
     let mut out = vec![(Style::Title, format!("{}: {}", part.name, verdict(part)))];
     out.extend(
         part.whereabouts.iter().chain(&part.fast_detection).map(|line| (Style::Plain, format!("  {line}"))),
     );
     if part.obstacles.is_empty() || !said.contains(&part.obstacles.as_slice()) {
         said.push(&part.obstacles);
-        obstacles(part, &mut out);
+        obstacles(part, manager, &mut out);
     } else {
         out.push((Style::Notable, "  ! for the same reason".to_owned()));
     }
-    elsewhere(part, &mut out);
+    elsewhere(part, manager, &mut out);
     for remark in &part.remarks {
         out.push((Style::Notable, format!("  ! {remark}")));
     }
-    failover(&part.failover, &mut out);
+    failover(&part.failover, manager, &mut out);
     actions(part, &mut out);
     nodes(part, &mut out);
     if !part.outlook.is_empty() {
@@ -87,13 +87,13 @@ fn verdict(part: &ResourceWhy) -> String {
 }
 
 /// What is in the way, each with what to do, and what comes of it.
-fn obstacles(part: &ResourceWhy, out: &mut Lines) {
+fn obstacles(part: &ResourceWhy, manager: Manager, out: &mut Lines) {
     for it in &part.obstacles {
-        obstacle(it, "", out);
+        obstacle(it, "", manager, out);
     }
     let Some(prospect) = &part.prospect else { return };
     for it in &prospect.more {
-        obstacle(it, "then: ", out);
+        obstacle(it, "then: ", manager, out);
     }
     if let Some(node) = &prospect.planned_on {
         let state = state_text(prospect.role, std::slice::from_ref(node));
@@ -104,10 +104,10 @@ fn obstacles(part: &ResourceWhy, out: &mut Lines) {
 /// How many other nodes are explained one by one.
 const MOST_NODES: usize = 4;
 
-fn elsewhere(part: &ResourceWhy, out: &mut Lines) {
+fn elsewhere(part: &ResourceWhy, manager: Manager, out: &mut Lines) {
     for other in part.elsewhere.iter().take(MOST_NODES) {
         for it in &other.obstacles {
-            obstacle(it, &format!("or on {}: ", other.node), out);
+            obstacle(it, &format!("or on {}: ", other.node), manager, out);
         }
     }
     let more = part.elsewhere.len().saturating_sub(MOST_NODES);
@@ -116,17 +116,21 @@ fn elsewhere(part: &ResourceWhy, out: &mut Lines) {
     }
 }
 
-fn obstacle(it: &Obstacle, before: &str, out: &mut Lines) {
+fn obstacle(it: &Obstacle, before: &str, manager: Manager, out: &mut Lines) {
     out.push((Style::Notable, format!("  ! {before}{}", it.sentence())));
-    out.push((Style::Command, format!("    -> {}", it.cause.labelled_advice())));
+    out.push((Style::Command, format!("    -> {}", it.cause.labelled_advice(manager))));
 }
 
-fn failover(readiness: &Readiness, out: &mut Lines) {
+fn failover(readiness: &Readiness, manager: Manager, out: &mut Lines) {
     match readiness {
         Readiness::NotApplicable | Readiness::Bound(_) => {}
         Readiness::Ready => out.push((Style::Good, "  it can fail over".to_owned())),
-        Readiness::Unknown(all) => all.iter().for_each(|it| obstacle(it, "failover is not verified: ", out)),
-        Readiness::Blocked(all) => all.iter().for_each(|it| obstacle(it, "it cannot fail over: ", out)),
+        Readiness::Unknown(all) => {
+            all.iter().for_each(|it| obstacle(it, "failover is not verified: ", manager, out))
+        }
+        Readiness::Blocked(all) => {
+            all.iter().for_each(|it| obstacle(it, "it cannot fail over: ", manager, out))
+        }
     }
 }
 

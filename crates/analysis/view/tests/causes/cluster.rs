@@ -54,6 +54,18 @@ impl Case {
         assess(&self.cib(), Zone::UTC.at(NOW).into(), &self.facts)
     }
 
+    pub fn problems(&self) -> Vec<view::findings::Problem> {
+        let configuration = &change::Configuration::new(xml::Document::parse(&self.text()).unwrap());
+        let (cib, health, now) = (&self.cib(), &self.health(), Zone::UTC.at(NOW).into());
+        view::findings::problems(view::findings::Cluster {
+            configuration,
+            cib,
+            health,
+            now,
+            has_status: true,
+        })
+    }
+
     pub fn is_solved_without_obstacles(&self, part: &ResourceWhy) -> bool {
         prospect(&self.cib(), Zone::UTC.at(NOW).into(), &[part.id.clone()].into(), &part.obstacles).is_some()
     }

@@ -15,7 +15,7 @@ pub fn running() -> Case {
 }
 
 /// `DB` is promoted on node1; its replica has this promotion score.
-fn database(score: &str, constraints: String) -> Case {
+pub fn database(score: &str, constraints: String) -> Case {
     let case = cases::database(score, constraints);
     let primary =
         transient("1", &[("master-DB", "100")]) + &history(1, "DB", &[("start", 0), ("promote", 0)]);
@@ -27,7 +27,7 @@ fn database(score: &str, constraints: String) -> Case {
     }
 }
 
-fn with_fencing(trouble: FenceTrouble) -> Case {
+pub fn with_fencing(trouble: FenceTrouble) -> Case {
     let resources = format!(r#"{A}<primitive id="F" class="stonith" type="fence_x"/>"#);
     let mut case = Case { options: String::new(), resources, ..running() };
     case.facts.fencing.insert("node1".to_owned(), trouble);
@@ -65,7 +65,7 @@ fn a_service_that_keeps_failing_on_one_node_is_offered_a_move() {
             + &history(1, "A", &[("start", 0), ("monitor", 1)]);
         let resources = dummy("A", &meta("m", &[("migration-threshold", threshold)]));
         let health = Case { resources, states: [failed, String::new()], ..Case::default() }.health();
-        health.problems[0].cause.advice()
+        health.problems[0].cause.advice(view::why::Manager::Systole)
     };
     assert!(advice("19", "INFINITY").ends_with("move it with 'pcs resource ban A node1'"));
     assert!(advice("19", "0").contains("has failed 19 times on node1 and will never move"));
@@ -135,7 +135,10 @@ fn trouble_with_fencing_is_named_before_and_after_the_loss() {
     let health = case.health();
     let [problem] = &health.problems[..] else { panic!("{health:#?}") };
     assert!(problem.cause.sentence().starts_with("fencing of node1 failed 10 times: bad password"));
-    assert!(health.services[0].is_down() && !problem.cause.advice().contains("stonith confirm"));
+    assert!(
+        health.services[0].is_down()
+            && !problem.cause.advice(view::why::Manager::Systole).contains("stonith confirm")
+    );
 }
 
 #[test]
@@ -170,7 +173,11 @@ fn a_disabled_resource_is_no_problem_whatever_else_is_in_its_way() {
 #[test]
 fn a_report_of_a_daemon_is_a_problem() {
     let mut case = running();
-    case.facts.complaints.push(Complaint { node: "node1".to_owned(), text: "the disk is full".to_owned() });
+    case.facts.complaints.push(Complaint {
+        node: "node1".to_owned(),
+        text: "the disk is full".to_owned(),
+        subject: None,
+    });
     assert_eq!(case.health().verdict(), r#"1 problem: node1 reports "the disk is full""#);
 }
 

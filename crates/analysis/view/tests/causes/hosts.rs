@@ -7,7 +7,7 @@ use crate::cluster::{A, Case, dummy, history, meta};
 use crate::health::running;
 
 /// `A` runs on node1 and was probed on node2, which reports this. Node1 has version 1 of `/etc/a`.
-fn checked(issues: &[HostIssue], version: u32) -> Case {
+pub fn checked(issues: &[HostIssue], version: u32) -> Case {
     let definition = cib::digest::parameters([("", "ocf:pacemaker:Dummy")])[..6].to_owned();
     let host = |node: &str, issues: &[HostIssue], version| {
         let item = ComparedItem {
@@ -123,7 +123,7 @@ fn a_permanent_constraint_binds_a_resource_but_not_what_depends_on_it() {
     };
     let health = dependent.health();
     assert!(health.verdict().ends_with("B cannot fail over: A is bound to node1"), "{}", health.verdict());
-    assert!(!health.failover_blocked[0].cause.advice().contains("pcs"));
+    assert!(!health.failover_blocked[0].cause.advice(view::why::Manager::Systole).contains("pcs"));
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod cases;
 mod cluster;
 mod health;
 mod hosts;
+mod problems;
 
 use std::path::Path;
 
@@ -51,7 +52,7 @@ fn each_cause_ends_in_something_to_do() {
 fn answer(name: &str, id: &str, case: &Case) -> String {
     let why = case.why(id).unwrap();
     for part in why.parts.iter().filter(|part| part.shortfall.is_some()) {
-        let is_explained = part.obstacles.iter().any(|it| it.cause.explanation().is_some());
+        let is_explained = part.obstacles.iter().any(|it| it.cause.has_explanation());
         assert_eq!(is_explained, WITHOUT_COMMAND.contains(&name), "{name}: see WITHOUT_COMMAND");
         let waits = part.obstacles.iter().any(|it| it.cause.remedy() == Remedy::Wait);
         let helps =

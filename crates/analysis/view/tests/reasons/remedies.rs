@@ -45,7 +45,7 @@ fn print_attempts(name: &str, mut cib: Cib, now: Clock, id: &str) {
         let Some(found) = found.filter(|it| it.obstacles != last) else { break };
         last = found.obstacles;
         text.extend(last.iter().map(|it| format!("{round}: {}\n", it.sentence())));
-        last.iter().for_each(|it| it.cause.remedy().apply(&mut cib));
+        last.iter().for_each(|it| _ = it.cause.remedy().apply(&mut cib));
     }
     text.extend(view::why::why(&cib, now, id, None).as_ref().map(view::why::text));
     println!("{text}");

@@ -4,7 +4,6 @@
 pub mod history;
 pub mod observer;
 pub mod record;
-pub mod waivers;
 
 use std::cell::OnceCell;
 use std::time::Duration;

@@ -8,6 +8,7 @@ use cluster_types::fencing::devices::Devices;
 use cluster_types::fencing::distrust::{DISTRUSTED, FalseSuccess, attribute_after_test};
 pub use cluster_types::fencing::power::PROVEN;
 use cluster_types::fencing::power::{DIGEST_MARK, EARLY_CLIENT, is_current, tested_devices};
+pub use view::why::Unproven;
 
 use crate::{Problem, Session};
 
@@ -49,15 +50,6 @@ impl Proof {
         let at = at.parse::<jiff::Timestamp>().ok()?.as_second();
         Some(Proof { at, how: how.to_owned() })
     }
-}
-
-/// Why no proof holds for a node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Unproven {
-    Never,
-    DevicesChanged,
-    /// A device reported success while the node kept running.
-    Failed,
 }
 
 /// The newest proof that a node goes down by its devices as they are configured now. One that was written down counts only

@@ -4,7 +4,16 @@
 pub const METRICS: &[(&str, &[&str], &str)] = &[
     ("up", &[], "1 if the daemon on this node responds."),
     ("problems", &[], "Number of active problems, as in systole status."),
-    ("service_up", &["service"], "1 if a service is up; absent while it is disabled."),
+    (
+        "service_up",
+        &["service"],
+        "1 if a service is up; absent while it is disabled, or not monitored because of maintenance.",
+    ),
+    (
+        "service_too_many_copies",
+        &["service"],
+        "1 if a service has more copies or primaries than allowed, whoever has started them.",
+    ),
     (
         "service_failover",
         &["service", "state"],

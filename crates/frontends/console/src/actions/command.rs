@@ -90,6 +90,7 @@ fn command(wish: &Wish, mask: &Mask) -> Option<String> {
                 if *granted { "grant" } else { "revoke" }
             )
         }
+        Wish::Drain { node, on } => format!("systole {}drain {}", word(!on, "un"), shell_word(node)),
         Wish::Standby { node, on } => format!("pcs node {}standby {}", word(!on, "un"), shell_word(node)),
         Wish::Maintenance { node, on } => {
             format!("pcs node {}maintenance {}", word(!on, "un"), shell_word(node))

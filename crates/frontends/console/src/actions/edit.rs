@@ -19,6 +19,7 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
         Wish::Enable { resource } => return apply(configuration, &enable(resource, true)),
         Wish::Disable { resource } => return apply(configuration, &enable(resource, false)),
         Wish::HandsOff { resource, on } => return set_maintenance(configuration, resource, *on),
+        Wish::Drain { node, on } => super::drain::edit(configuration, node, *on)?,
         Wish::Standby { node, on } => {
             return set(configuration, Owner::NodeAttributes, node, &flag("standby", "on", *on));
         }

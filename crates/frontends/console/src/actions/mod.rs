@@ -5,6 +5,7 @@ mod checks;
 mod command;
 mod constraints;
 mod definition;
+mod drain;
 mod edit;
 mod moves;
 mod pending;
@@ -77,7 +78,13 @@ pub fn apply(
         ));
     }
     let has_job = wishes.iter().any(|wish| {
-        matches!(wish, Wish::Move { stay: false, .. } | Wish::Restart { .. } | Wish::TestFencing { .. })
+        matches!(
+            wish,
+            Wish::Move { stay: false, .. }
+                | Wish::Restart { .. }
+                | Wish::TestFencing { .. }
+                | Wish::Drain { .. }
+        )
     });
     if has_job && !account.has_room_for_job() {
         return Err(refusal(
@@ -91,6 +98,9 @@ pub fn apply(
     let command = format!("{} # console at {from}, preview accepted", preview.commands.join("; "));
     tracing::info!(user = account.user, command, "a change is requested");
     client.set_command(&command);
+    if let [Wish::Drain { node, on }] = wishes {
+        return drain::start(account, &scene, client, node.clone(), *on).map(|()| None);
+    }
     if let Some(plan) = work_on_hosts(&scene, wishes, &mut client)? {
         return with_watch(client, ADDRESS_START, |watch| {
             let warnings = plan.try_out(watch)?;

@@ -32,7 +32,13 @@ impl Pending {
         }
         let document = preview::settled(cluster, &scene, wishes)?;
         let mask = cluster.mask(&[&document]);
-        let mut picture = Picture::new(document, scene.live.as_ref(), scene.changes.clone(), mask);
+        let mut picture = Picture::new(
+            document,
+            scene.live.as_ref(),
+            scene.changes.clone(),
+            mask,
+            scene.health.facts.manager,
+        );
         // simulated operations have not run
         picture.history.clone_from(&scene.history);
         // events may quote a secret that the change set replaces

@@ -48,6 +48,9 @@ pub struct Preview {
 /// One of the wishes is refused; then none would be carried out.
 pub fn preview(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<Preview, Problem> {
     let (mut copy, mut notes) = begin(cluster, scene, wishes)?;
+    if let [Wish::Drain { node, on }] = wishes {
+        notes.extend(super::drain::review(scene, trial(scene), node, *on).map_err(|it| masked(scene, it))?);
+    }
     let graph = graph::of(copy.trial.document(), scene.clock());
     moves::rehearse(wishes, &mut copy, scene.clock()).map_err(|it| masked(scene, it))?;
     if moves::restarted(wishes).next().is_some() {
@@ -177,6 +180,7 @@ fn check(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<(), Proble
         {
             Err(refusal(format!("No device can fence {node}. Add a fence device first.")))
         }
+        Wish::Drain { .. } if wishes.len() > 1 => Err(refusal("A drain cannot be part of a change set.")),
         Wish::SetRunning { .. } if wishes.len() > 1 => {
             Err(refusal("Starting or stopping a node cannot be part of a change set."))
         }
@@ -197,6 +201,7 @@ fn check(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<(), Proble
         | Wish::TestFencing { node }
         | Wish::ConfirmFenced { node }
         | Wish::Lose { node }
+        | Wish::Drain { node, .. }
         | Wish::SetRunning { node, .. }
         | Wish::Fail { node, .. } => check_node(scene, node),
         _ => Ok(()),
@@ -252,7 +257,9 @@ fn lose(scene: &Scene, wishes: &[Wish], trial: &mut Trial) -> Result<Vec<String>
 
 fn later(cluster: &Cluster, scene: &Scene, wishes: &[Wish], trial: &mut Trial) -> Option<Effects> {
     let end = match wishes {
-        [Wish::Standby { node, on: true }] => Wish::Standby { node: node.clone(), on: false },
+        [Wish::Standby { node, on: true } | Wish::Drain { node, on: true }] => {
+            Wish::Standby { node: node.clone(), on: false }
+        }
         [ban @ Wish::KeepOff { .. }] => Wish::Remove { id: moves::constraint(ban)?.id() },
         _ => return None,
     };

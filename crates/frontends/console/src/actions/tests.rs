@@ -21,7 +21,13 @@ fn cluster() -> Cluster {
 }
 
 fn scene(document: xml::Document) -> Scene {
-    Scene::saved(Arc::new(Picture::new(document, None, Arc::default(), cib::mask::Mask::default())))
+    Scene::saved(Arc::new(Picture::new(
+        document,
+        None,
+        Arc::default(),
+        cib::mask::Mask::default(),
+        view::why::Manager::Systole,
+    )))
 }
 
 fn wishes(sent: Value) -> Vec<Wish> {
@@ -178,7 +184,11 @@ fn a_safeguard_gets_an_explanation_and_no_button() {
     let text = "location net a rule -inf: not_defined pingd";
     let problems =
         crate::pages::attention::problems(&after(&running(), json!([{ "do": "write", "text": text }])));
-    assert_eq!(problems.len(), running().status.nodes.len(), "one for each node: {problems:?}");
+    assert_eq!(
+        Vec::from_iter(problems.iter().map(|it| it.nodes.len())),
+        [running().status.nodes.len()],
+        "{problems:?}"
+    );
     for it in problems {
         assert!(it.offer.is_none() && it.command.is_none() && it.explanation.is_some(), "{it:?}");
     }

@@ -138,6 +138,11 @@ pub enum Wish {
         ticket: String,
         granted: bool,
     },
+    /// A standby with the checks of `systole drain`, or its end with those of `systole undrain`.
+    Drain {
+        node: String,
+        on: bool,
+    },
     Standby {
         node: String,
         on: bool,

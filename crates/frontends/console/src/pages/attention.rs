@@ -1,7 +1,8 @@
 //! What needs an administrator, each with the change that fixes it: problems, risks, and leftovers of earlier work.
 
 use serde::Serialize;
-use view::checkup::{self, Advice, Fix, Topic};
+use view::checkup::{self, Topic};
+use view::findings::{self, Problem};
 use view::health::Finding;
 use view::why::{Cause, FenceTrouble, NodeTrouble, Remedy, Risk};
 
@@ -15,6 +16,8 @@ pub const NOT_VERIFIED: &str = "Failover is not verified";
 #[derive(Debug, Default, Serialize)]
 pub struct Attention {
     pub text: String,
+    /// What follows from it, a sentence each.
+    pub details: Vec<String>,
     pub resources: Vec<String>,
     pub nodes: Vec<String>,
     /// Who made it so, and when in epoch seconds.
@@ -47,30 +50,34 @@ impl Attention {
     }
 
     pub fn of(cause: &Cause, scene: &Scene) -> Attention {
-        let remedy = cause.remedy();
-        let explanation = cause.explanation();
-        let offer = offer(remedy.clone()).filter(|_| explanation.is_none());
-        let needs_device = matches!(
-            cause,
-            Cause::NoFenceDevice { .. } | Cause::Fencing { trouble: FenceTrouble::Impossible { .. }, .. }
-        );
-        let is_answered = offer.is_some() || explanation.is_some() || needs_device || remedy == Remedy::Wait;
         Attention {
+            text: scene.mask.text(&cause.sentence()),
             nodes: Vec::from_iter(cause.node().map(str::to_owned)),
             risk: cause.risk(),
-            author: cause.set_by().and_then(|(id, setting)| author(scene, &id, &setting)),
-            command: (!is_answered).then(|| cause.advice()),
+            ..Attention::with_remedy(&cause.offered_remedy(scene.health.facts.manager), Some(cause), scene)
+        }
+    }
+
+    /// The remedy as a button, an explanation or a command.
+    fn with_remedy(remedy: &Remedy, cause: Option<&Cause>, scene: &Scene) -> Attention {
+        let explanation = if let Remedy::Steps(text) = remedy { Some(scene.mask.text(text)) } else { None };
+        let offer = offer(remedy.clone(), scene);
+        let needs_device = matches!(
+            cause,
+            Some(
+                Cause::NoFenceDevice { .. } | Cause::Fencing { trouble: FenceTrouble::Impossible { .. }, .. }
+            )
+        );
+        // a saved CIB has no buttons
+        let has_button = scene.live.is_some() && (offer.is_some() || needs_device);
+        let is_answered = has_button || explanation.is_some() || *remedy == Remedy::Wait;
+        Attention {
+            author: cause.and_then(Cause::set_by).and_then(|(id, setting)| author(scene, &id, &setting)),
+            command: (!is_answered).then(|| remedy.command(scene.health.facts.manager)),
             explanation,
             offer,
             needs_device,
-            ..Attention::new(match cause {
-                Cause::TargetRole { on, role } => {
-                    let state =
-                        if role.eq_ignore_ascii_case("stopped") { "disabled" } else { "not promoted" };
-                    format!("{on} is {state} (target-role={role})")
-                }
-                _ => scene.mask.text(&cause.sentence()),
-            })
+            ..Attention::default()
         }
     }
 }
@@ -87,94 +94,55 @@ fn finding(it: &Finding, scene: &Scene) -> Attention {
 
 /// What is wrong now.
 pub fn problems(scene: &Scene) -> Vec<Attention> {
-    let complaints = scene.health.facts.complaints.iter().map(|it| Attention::new(scene.mask.text(&it.text)));
-    // a running operation is shown with its resource
-    let waits = scene.health.other_waits().filter(|it| it.kind != "operation").map(|it| Attention {
-        resources: it.resources.clone(),
-        nodes: it.nodes.clone(),
-        explanation: Some(it.advice.clone()),
-        ..Attention::new(scene.mask.text(&it.text)).titled("Waiting")
-    });
-    scene.health.problems.iter().map(|it| finding(it, scene)).chain(waits).chain(complaints).collect()
+    scene.problems().iter().filter(|it| it.is_active).map(|it| problem(it, scene)).collect()
 }
 
-/// What will hurt at the next failure.
+/// What will hurt at the next failure. Overrides have a list of their own.
 pub fn risks(scene: &Scene) -> Vec<Attention> {
-    // a finding of a host has no button
-    let is_told = |id: &String| {
-        scene
-            .health
-            .problems
-            .iter()
-            .any(|it| it.resources.contains(id) && !matches!(it.cause, Cause::Host { .. }))
+    let is_risk = |it: &&Problem| !it.is_active && !it.root.cause.as_ref().is_some_and(Cause::is_requested);
+    scene.problems().iter().filter(is_risk).map(|it| problem(it, scene)).collect()
+}
+
+fn problem(it: &Problem, scene: &Scene) -> Attention {
+    let root = listed(&it.root, scene);
+    let alternatives = it.alternatives.iter().map(|text| format!("; or {text}"));
+    let details = it.consequences().into_iter().chain(it.root.caution.clone());
+    Attention {
+        nodes: root.nodes.into_iter().chain(it.also_on.clone()).collect(),
+        resources: Vec::from_iter(it.resources.clone()),
+        details: details.map(|text| scene.mask.text(&text)).collect(),
+        explanation: root.explanation.map(|text| text + &String::from_iter(alternatives)),
+        ..root
+    }
+}
+
+fn listed(it: &findings::Finding, scene: &Scene) -> Attention {
+    let mut found = Attention {
+        text: scene.mask.text(&it.what),
+        resources: it.resources.clone(),
+        nodes: Vec::from_iter(it.node.clone()),
+        risk: it.risk,
+        ..Attention::with_remedy(&it.remedy, it.cause.as_ref(), scene)
     };
-    let mut budgets = std::collections::BTreeMap::<String, Vec<String>>::new();
-    for it in super::resource::budgets(scene).into_iter().filter(|it| !is_told(&it.resource)) {
-        budgets.entry(it.resource).or_default().push(it.text);
+    if it.number == findings::NO_FENCING {
+        found.offer = enable_fencing(scene);
+        (found.needs_device, found.command) = (found.offer.is_none(), None);
     }
-    let failures = budgets.into_iter().map(|(resource, texts)| Attention {
-        offer: offer(Remedy::Cleanup { resource: resource.clone(), nodes: Vec::new() }),
-        risk: Risk::Interrupts,
-        text: match texts.len() {
-            ..=2 => format!("{resource}: {}", texts.join("; ")),
-            count => format!("{resource} has failed on {count} nodes"),
-        },
-        resources: vec![resource],
-        ..Attention::default()
-    });
-    failover(scene).chain(fencing(scene)).chain(failures).collect()
+    found
 }
 
-/// Problems and overrides are listed with their fixes already, and so are nodes whose fencing is untested.
-fn failover(scene: &Scene) -> impl Iterator<Item = Attention> {
-    let health = &scene.health;
-    let is_new =
-        |it: &&Finding| health.problems.iter().chain(&health.wished).all(|other| other.cause != it.cause);
-    let blocked =
-        health.failover_blocked.iter().filter(is_new).map(|it| finding(it, scene).titled(CANNOT_FAIL_OVER));
-    let unknown = health.failover_unknown.iter().filter(|it| !matches!(it.cause, Cause::Fencing { .. }));
-    let is_among = |it: &Finding, all: &[Finding]| all.iter().any(|other| other.cause == it.cause);
-    let unknown = unknown.filter(move |it| !is_among(it, &health.risks));
-    let risks = health
-        .risks
-        .iter()
-        .filter(move |it| !is_among(it, &health.failover_blocked))
-        .map(|it| finding(it, scene));
-    blocked.chain(risks).chain(unknown.map(|it| finding(it, scene).titled(NOT_VERIFIED)))
-}
-
-fn fencing(scene: &Scene) -> Vec<Attention> {
-    let (mut without, mut with): (Vec<String>, Vec<String>) =
-        scene.fencing.keys().cloned().partition(|node| scene.fencing[node].devices.is_empty());
-    if !scene.status.options.fencing_enabled {
-        let values = change::properties::of_all_sets(&scene.shown).into_iter();
-        let values = values.filter(|(name, _)| ["stonith-enabled", "fencing-enabled"].contains(&&**name));
-        let wish = Wish::Set {
-            of: Owner::Options,
-            id: String::new(),
-            values: values.map(|(name, _)| (name, "true".to_owned())).collect(),
-        };
-        let offer =
-            (!with.is_empty()).then(|| Offer { label: "Enable", title: "Enable fencing".to_owned(), wish });
-        let text = "Fencing is disabled: services may run twice if a node is disconnected";
-        return vec![Attention { needs_device: offer.is_none(), offer, ..Attention::new(text) }];
-    }
-    without.retain(|name| {
-        !scene
-            .health
-            .problems
-            .iter()
-            .any(|it| matches!(&it.cause, Cause::Fencing { node, .. } if node == name))
-    });
-    // a watchdog cannot be proven
-    let has_device =
-        |node: &String| scene.fencing[node].devices.concat() != [cluster_types::fencing::WATCHDOG_DEVICE];
-    with.retain(|node| has_device(node) && super::nodes::proof(scene, node).is_none());
-    let all = [
-        Attention { nodes: without, needs_device: true, ..Attention::new("No device can fence these nodes") },
-        Attention { nodes: with, ..Attention::new("Fencing has never been tested") },
-    ];
-    all.into_iter().filter(|it| !it.nodes.is_empty()).collect()
+/// If it is disabled although there is a device.
+fn enable_fencing(scene: &Scene) -> Option<Offer> {
+    let values = change::properties::of_all_sets(&scene.shown).into_iter();
+    let values = values.filter(|(name, _)| ["stonith-enabled", "fencing-enabled"].contains(&&**name));
+    let wish = Wish::Set {
+        of: Owner::Options,
+        id: String::new(),
+        values: values.map(|(name, _)| (name, "true".to_owned())).collect(),
+    };
+    let is_possible =
+        !scene.status.options.fencing_enabled && scene.fencing.values().any(|it| !it.devices.is_empty());
+    is_possible.then(|| Offer { label: "Enable", title: "Enable fencing".to_owned(), wish })
 }
 
 /// What somebody set for a while, and may have forgotten.
@@ -210,7 +178,7 @@ pub fn leftovers(scene: &Scene) -> Vec<Attention> {
             checkup::bans_promotion(&scene.shown, element.id()) && !commands::lifetime::is_over(element);
         Attention {
             author: author(scene, &it.id, ""),
-            offer: offer(Remedy::RemoveConstraint { constraint: it.id, ban: None })
+            offer: offer(Remedy::RemoveConstraint { constraint: it.id, ban: None }, scene)
                 .filter(|_| !bans_promotion),
             explanation: bans_promotion.then(|| checkup::CHECK_REPLICATION.to_owned()),
             risk: if bans_promotion { Risk::DataLoss } else { Risk::Interrupts },
@@ -224,34 +192,8 @@ pub fn leftovers(scene: &Scene) -> Vec<Attention> {
 /// What `systole doctor` says about constraints.
 pub fn advice(scene: &Scene) -> Vec<Attention> {
     let about_placement = |topic| matches!(topic, Topic::ApartThoughOrdered | Topic::MovesBack);
-    commands::checkup::tried(&scene.configuration, scene.now, about_placement)
-        .iter()
-        .map(|(it, risk)| advised(it, *risk))
-        .collect()
-}
-
-fn advised(advice: &Advice, risk: Risk) -> Attention {
-    let pair = if let Fix::Colocate(then, first) = &advice.fix {
-        Some((then.as_str(), first.as_str()))
-    } else {
-        None
-    };
-    let offer = pair.map(|(then, first)| Offer {
-        label: "Colocate",
-        title: format!("Colocate {then} with {first}"),
-        wish: Wish::Write {
-            text: format!("colocation {then}-with-{first} inf: {then} {first}"),
-            replace: false,
-            original: None,
-        },
-    });
-    Attention {
-        resources: pair.into_iter().flat_map(|(then, first)| [first, then]).map(str::to_owned).collect(),
-        risk,
-        command: offer.is_none().then(|| advice.fix.command()),
-        offer,
-        ..Attention::new(format!("{}: {}", advice.what, advice.topic.why()))
-    }
+    let all = findings::advice(&scene.configuration, scene.now, about_placement);
+    all.iter().map(|it| Attention { text: format!("{}: {}", it.what, it.why), ..listed(it, scene) }).collect()
 }
 
 fn author(scene: &Scene, id: &str, setting: &str) -> Option<(String, i64)> {
@@ -262,7 +204,7 @@ fn author(scene: &Scene, id: &str, setting: &str) -> Option<(String, i64)> {
     Some((change.user.clone().unwrap_or_else(|| change.program.clone()), change.at))
 }
 
-fn offer(remedy: Remedy) -> Option<Offer> {
+fn offer(remedy: Remedy, scene: &Scene) -> Option<Offer> {
     let (label, title, wish) = match remedy {
         Remedy::Option { name, value } => (
             "Disable",
@@ -272,6 +214,11 @@ fn offer(remedy: Remedy) -> Option<Offer> {
         Remedy::Enable { resource, .. } => ("Start", format!("Start {resource}"), Wish::Enable { resource }),
         Remedy::Manage { resource, .. } => {
             ("Manage", format!("Manage {resource}"), Wish::HandsOff { resource, on: false })
+        }
+        Remedy::Node { node, state: NodeTrouble::Standby }
+            if commands::drain::mark::Mark::of(&scene.shown, &node).is_some() =>
+        {
+            ("Undrain", format!("Undrain {node}"), Wish::Drain { node, on: false })
         }
         Remedy::Node { node, state: NodeTrouble::Standby } => {
             ("End standby", format!("End standby of {node}"), Wish::Standby { node, on: false })
@@ -284,7 +231,7 @@ fn offer(remedy: Remedy) -> Option<Offer> {
             format!("Clean up all resources on {node}"),
             Wish::ForgetFailures { resource: None, node: Some(node) },
         ),
-        Remedy::Cleanup { resource, .. } => (
+        Remedy::Cleanup { resource, .. } | Remedy::ReviewFailures(resource) => (
             "Clean up",
             format!("Clean up {resource}"),
             Wish::ForgetFailures { resource: Some(resource), node: None },
@@ -296,6 +243,15 @@ fn offer(remedy: Remedy) -> Option<Offer> {
             "Allow",
             format!("Allow {resource} on {node}"),
             Wish::Location { id: None, resource, node, score: "0".to_owned() },
+        ),
+        Remedy::Colocate(then, first) => (
+            "Colocate",
+            format!("Colocate {then} with {first}"),
+            Wish::Write {
+                text: format!("colocation {then}-with-{first} inf: {then} {first}"),
+                replace: false,
+                original: None,
+            },
         ),
         _ => return None,
     };

@@ -27,6 +27,8 @@ pub struct NodeRow {
     /// What the node reports about its links that are down.
     dead_links: Vec<String>,
     standby: bool,
+    /// The standby is that of a drain.
+    drained: bool,
     maintenance: bool,
     online: bool,
     running: Vec<String>,
@@ -105,6 +107,7 @@ fn row(scene: &Scene, node: &NodeStatus) -> NodeRow {
         },
         addresses: addresses(scene, &node.name).unwrap_or_default(),
         dead_links: issues.filter(|it| it.kind == "link").map(|it| it.text.clone()).collect(),
+        drained: node.standby && commands::drain::mark::Mark::of(&scene.shown, &node.name).is_some(),
         standby: node.standby,
         maintenance: node.maintenance,
         online: node.online,

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use cib::options::NoQuorumPolicy;
 use serde::Serialize;
 use view::health::{Level, Service, State};
+use view::overview::node_state;
 use view::status::NodeStatus;
 use view::why::Readiness;
 
@@ -12,7 +13,7 @@ use super::attention::{self, Attention};
 use super::notices::{self, Line, Notice};
 use super::objects::{Object, objects};
 use super::progress::{Progress, progress};
-use super::rows::{Row, Tone, rows};
+use super::rows::{Mark, Row, Tone, rows};
 use crate::picture::Scene;
 
 /// Lines of the journal that a page keeps, to show them if the manager stops answering.
@@ -41,7 +42,7 @@ pub struct Overview {
     takes_changes: bool,
     fencing_enabled: bool,
     maintenance: bool,
-    /// The last attempt to fence some node has failed.
+    /// The last attempt to fence some node has failed, or a device has.
     fencing_fails: bool,
     problems: Vec<Attention>,
     pub risks: Vec<Attention>,
@@ -71,8 +72,13 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
     let live = scene.live.as_ref();
     let votes = live.and_then(|live| live.quorum.as_ref()).map(api::Quorum::line);
     let mut rows = rows(&scene.status);
-    rows.iter_mut().for_each(|row| row.failover = failover(scene, &row.id));
-    let (tone, verdict) = if scene.is_quorate() {
+    for row in &mut rows {
+        row.failover = failover(scene, &row.id);
+        add_health(row, scene);
+    }
+    let (tone, verdict) = if let Some(text) = view::overview::excess(&scene.health) {
+        (Tone::Bad, text + ".")
+    } else if scene.is_quorate() {
         verdict(scene, &rows)
     } else {
         (Tone::Bad, no_quorum(scene, votes.as_deref()))
@@ -100,7 +106,8 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
             .facts
             .fencing
             .values()
-            .any(|it| matches!(it, view::why::FenceTrouble::Failed { .. })),
+            .any(|it| matches!(it, view::why::FenceTrouble::Failed { .. }))
+            || has_failed_device(scene),
         problems: attention::problems(scene),
         risks: attention::risks(scene),
         leftovers: attention::leftovers(scene),
@@ -126,6 +133,35 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         }
     }
     overview
+}
+
+/// A fence device has failed, and runs nowhere.
+fn has_failed_device(scene: &Scene) -> bool {
+    let mut devices = scene.devices.devices.iter().filter_map(|it| scene.health.shortcomings.get(&it.id));
+    devices.any(|it| it.obstacles.iter().any(|it| it.cause.is_failure()))
+}
+
+/// What the status of a resource does not show: too many copies, and what the hosts report.
+fn add_health(row: &mut Row, scene: &Scene) {
+    let health = &scene.health;
+    for service in health.services.iter().filter(|it| it.top == row.id || it.id == row.id) {
+        if let Some(excess) = &service.excess {
+            (row.tone, row.state, row.failover) = (Tone::Bad, excess.predicate(), None);
+            let columns =
+                scene.status.nodes.iter().enumerate().filter(|(_, it)| excess.nodes.contains(&it.name));
+            row.marks.extend(columns.map(|(at, _)| (at, Mark::Failed)));
+        } else if let Some(issue) = health.outage(service) {
+            row.tone = Tone::Bad;
+            row.note.get_or_insert_with(|| scene.mask.text(&issue.short()));
+        } else if health
+            .risks
+            .iter()
+            .any(|it| it.cause.issue_kind() == Some("second-copy") && it.resources.contains(&service.id))
+        {
+            row.tone = row.tone.max(Tone::Notable);
+            row.note.get_or_insert_with(|| "had a second copy".to_owned());
+        }
+    }
 }
 
 /// The readiness of the least ready service in a resource.
@@ -176,6 +212,9 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
         }
         _ if !bad.is_empty() => return (Tone::Notable, format!("{}.", bad.join("; "))),
         _ if health.services.is_empty() => (Tone::Notable, "The cluster is up and has no services."),
+        _ if health.risks.iter().any(|it| it.cause.issue_kind() == Some("second-copy")) => {
+            (Tone::Notable, "A service has had a second copy: check its data.")
+        }
         _ if rows.iter().any(|row| row.tone == Tone::Notable) => {
             (Tone::Notable, "No problems; some resources are disabled, unmanaged or pending.")
         }
@@ -209,19 +248,4 @@ fn no_quorum(scene: &Scene, votes: Option<&str>) -> String {
 pub fn node(node: &NodeStatus) -> Node {
     let (tone, state) = node_state(node);
     Node { name: node.name.clone(), state, tone, dc: node.is_dc, guest: node.launcher.is_some() }
-}
-
-/// A node's state in a word or two.
-fn node_state(node: &NodeStatus) -> (Tone, &'static str) {
-    match node {
-        node if node.unclean && node.online => (Tone::Bad, "to be fenced"),
-        node if node.unclean => (Tone::Bad, "lost"),
-        node if node.pending => (Tone::Notable, "joining"),
-        node if !node.online => (Tone::Bad, "offline"),
-        node if node.shutdown => (Tone::Notable, "leaving"),
-        node if node.standby_on_fail => (Tone::Bad, "standby after a failure"),
-        node if node.standby => (Tone::Notable, "standby"),
-        node if node.maintenance => (Tone::Notable, "maintenance"),
-        _ => (Tone::Good, "online"),
-    }
 }

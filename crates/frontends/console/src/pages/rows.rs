@@ -4,19 +4,10 @@ use std::collections::BTreeMap;
 
 use cib::value::Role;
 use serde::Serialize;
+pub use view::overview::Tone;
 use view::status::{
     BundleStatus, CloneStatus, Common, GroupStatus, PrimitiveStatus, ResourceStatus, Status, words,
 };
-
-/// How something is, for the one who looks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Tone {
-    Good,
-    /// Somebody wants it so, or it is on its way.
-    Notable,
-    Bad,
-}
 
 /// What a resource does on a node. Of several instances the last in this order is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

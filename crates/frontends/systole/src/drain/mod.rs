@@ -1,16 +1,14 @@
 //! `systole drain` and `systole undrain`: the two halves of a roll (`docs/operate/patching.md`).
 
 pub mod alarms;
-pub mod judge;
-pub mod mark;
-pub mod steps;
 
 use std::process::ExitCode;
 use std::time::Duration;
 
 use api::CheckAction;
 use change::Configuration;
-use commands::roll::Roll;
+use commands::drain::no_roll;
+pub use commands::drain::{judge, mark, steps};
 use commands::watch::Watch;
 use commands::{Problem, Session, exit};
 
@@ -68,10 +66,6 @@ fn with_node(arguments: &Arguments, half: Half) -> Result<(), Problem> {
     let mut session = Session::open(None)?.strict();
     let own = session.client()?.status()?.node;
     let node = known_node(&Configuration::new(session.cib()?), arguments.node.as_deref().unwrap_or(&own))?;
-    let no_roll = |configuration: &Configuration| match Roll::of(configuration)? {
-        Some(roll) => Err(Problem::new(exit::UNSAFE, roll.summary(|_| true))),
-        None => Ok(()),
-    };
     let timeout = Duration::from_secs(arguments.options.seconds().into());
     let mut watch =
         Watch { session: &mut session, timeout, say: &|line| eprintln!("{line}"), guard: &no_roll };

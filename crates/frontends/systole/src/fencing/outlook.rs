@@ -2,14 +2,17 @@
 
 use api::Fencing;
 use change::Configuration;
-use cluster::fencing::outlook::{NodeOutlook, Way, gaps, outlook};
+use cluster::fencing::outlook::{NodeOutlook, Way, outlook};
 use commands::fencing::record::{self, CHECKED, Proof, Unproven};
 use commands::fencing::{Fences, history};
+use view::findings::fencing::gaps;
 use view::status::{ResourceStatus, Status};
+use view::why::Manager;
 
 /// How the nodes of one CIB can be fenced.
 pub struct Overview<'a> {
     configuration: &'a Configuration,
+    cib: &'a cib::Cib,
     fences: Fences,
     nodes: Vec<String>,
     /// Fencing is enabled.
@@ -18,54 +21,35 @@ pub struct Overview<'a> {
     option: &'static str,
     /// Watchdogs count as a way to fence.
     watchdog: bool,
-    /// Hosts have one.
-    has_watchdog: bool,
-    /// The CIB has the record of tests.
-    pub knows_tests: bool,
+    /// Only Systole records the tests.
+    pub manager: Manager,
     /// This host is one of the nodes.
     pub is_local: bool,
 }
 
 impl<'a> Overview<'a> {
     /// Reads the devices; `cib` is the typed form of the configuration.
-    pub fn of(configuration: &'a Configuration, cib: &cib::Cib) -> Overview<'a> {
+    pub fn of(configuration: &'a Configuration, cib: &'a cib::Cib) -> Overview<'a> {
         let now = commands::clock::now();
         let effective = cib.cluster_options(&cib::rule::RuleInput::at(now));
         let option = effective.name_in_use("fencing-enabled");
         let options = effective.options;
         Overview {
             configuration,
+            cib,
             fences: Fences::of_cib(cib),
             nodes: configuration.node_names(),
             enabled: options.fencing_enabled,
             option,
             watchdog: options.fencing_watchdog_timeout != 0,
-            has_watchdog: options.have_watchdog,
-            knows_tests: true,
+            manager: Manager::Systole,
             is_local: true,
         }
     }
 
     /// What an administrator must be told: nothing if every node can be fenced.
     pub fn warnings(&self) -> Vec<String> {
-        if self.nodes.is_empty() {
-            return Vec::new();
-        }
-        if !self.enabled {
-            return vec![format!(
-                "fencing is turned off ({}=false): a lost node may keep running its resources, and the cluster \
-                 will start them a second time",
-                self.option
-            )];
-        }
-        let is_configured =
-            || self.configuration.resources().into_iter().any(|it| self.configuration.is_fence_device(it));
-        if self.fences.devices.devices.is_empty() && !self.watchdog && is_configured() {
-            return vec![
-                "every fence device is disabled: the resources of a lost node cannot be recovered".to_owned(),
-            ];
-        }
-        gaps(&self.fences.devices, &self.nodes, self.watchdog, self.has_watchdog, "systole fence test NODE")
+        gaps(self.configuration, self.cib, commands::clock::now().into(), self.manager)
     }
 
     /// What is wrong with single devices.
@@ -121,7 +105,9 @@ impl<'a> Overview<'a> {
             lines.push(format!("  * {}: {}", one.node, ways(&one, &running)));
             lines.extend(history::trouble(history, &one.node).map(|text| format!("    * {text}")));
             lines.extend(history::last_cause(history, &one.node).map(|text| format!("    * {text}")));
-            lines.extend(self.knows_tests.then(|| format!("    * {}", proofs(self, &one, history))));
+            lines.extend(
+                (self.manager == Manager::Systole).then(|| format!("    * {}", proofs(self, &one, history))),
+            );
             lines.extend(one.missing.iter().map(|text| format!("    * missing: {text}")));
         }
         let devices = &self.fences.devices;

@@ -114,7 +114,8 @@ fn device(agent: &str, parameters: &[&str], is_dry_run: bool, own: Run) -> Resul
     );
     println!("Fencing is enabled for the whole cluster (stonith-enabled=true).");
     let configuration = Configuration::new(Session::open(None)?.cib()?);
-    let overview = super::Overview::of(&configuration, &cib::Cib::without_status(&configuration.document));
+    let cib = cib::Cib::without_status(&configuration.document);
+    let overview = Overview::of(&configuration, &cib);
     overview.warnings().iter().chain(overview.device_warnings()).for_each(|text| println!("WARNING: {text}"));
     Ok(())
 }

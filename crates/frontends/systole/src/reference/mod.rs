@@ -166,7 +166,7 @@ fn metrics() -> String {
 }
 
 fn findings() -> String {
-    let rows = crate::doctor::FINDINGS.iter().map(|(number, severities, text)| {
+    let rows = view::findings::FINDINGS.iter().map(|(number, severities, text)| {
         let severities = Vec::from_iter(severities.iter().map(|it| it.name()));
         [number.to_string(), severities.join(" or "), (*text).to_owned()]
     });

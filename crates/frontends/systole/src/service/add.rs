@@ -121,7 +121,7 @@ fn forecast(
             "{} would not start: {}\n  -> {}",
             plan.id,
             down.cause.sentence(),
-            down.cause.advice()
+            down.cause.advice(view::why::Manager::Systole)
         ));
     }
     if let Some(node) = &plan.running_on {
@@ -174,10 +174,14 @@ fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
         _ => println!("."),
     }
     for it in service.failover.obstacles() {
-        println!("  {}\n    -> {}", commands::plain(&it.sentence()), commands::plain(&it.cause.advice()));
+        println!(
+            "  {}\n    -> {}",
+            commands::plain(&it.sentence()),
+            commands::plain(&it.cause.advice(view::why::Manager::Systole))
+        );
     }
     if !crate::verify::has_passed(&table) {
-        print!("\n{}", crate::verify::text::table(&table));
+        print!("\n{}", crate::verify::text::table(&table, view::why::Manager::Systole));
     }
     Ok(())
 }

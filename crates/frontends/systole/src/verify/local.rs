@@ -47,6 +47,7 @@ pub(super) fn verify(arguments: &Arguments) -> Result<bool, Problem> {
     };
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let mut facts = commands::health::facts(&configuration, &cib, None);
+    facts.manager = view::why::Manager::Pacemaker;
     facts.hosts = Some(Checks { unavailable: None, hosts: vec![host] });
     let mut table = view::health::assess(&cib, now.into(), &facts).hosts.unwrap_or_default();
     table.nodes.retain(|it| it.name == node);
@@ -60,8 +61,8 @@ pub(super) fn verify(arguments: &Arguments) -> Result<bool, Problem> {
     let text = if arguments.format.is_json() {
         format!("{:#}\n", serde_json::json!(table))
     } else {
-        text::table(&table)
+        text::table(&table, facts.manager)
     };
-    print!("{}", pacemaker::reword(&text));
+    print!("{text}");
     Ok(has_passed(&table))
 }

@@ -2,12 +2,13 @@
 
 use api::{HostIssue, Impact};
 use commands::colour::{self, Colour};
-use view::health::hosts::{Cell, CellState, Table, UNCHECKED};
+use view::health::hosts::{Cell, CellState, EXCESS, Table, UNCHECKED};
 use view::plain::plain;
+use view::why::{Manager, Remedy};
 
-pub fn table(table: &Table) -> String {
+pub fn table(table: &Table, manager: Manager) -> String {
     if table.services.is_empty() {
-        return format!("There are no services to check.\n{}", details(table));
+        return format!("There are no services to check.\n{}", details(table, manager));
     }
     let now = commands::clock::now().timestamp();
     let header = std::iter::once("SERVICE".to_owned()).chain(table.nodes.iter().map(|it| it.name.clone()));
@@ -31,7 +32,7 @@ pub fn table(table: &Table) -> String {
         text += String::from_iter(padded).trim_end();
         text.push('\n');
     }
-    text + &details(table) + &drill(table).unwrap_or_default()
+    text + &details(table, manager) + &drill(table).unwrap_or_default()
 }
 
 /// How to try a running service on a node where it has never run.
@@ -76,7 +77,7 @@ fn lines(title: &str, node: &str, issue: &HostIssue) -> String {
     format!("{title}: {}\n{}", plain(&issue.text), fix.unwrap_or_default())
 }
 
-fn details(table: &Table) -> String {
+fn details(table: &Table, manager: Manager) -> String {
     let mut all = Vec::new();
     for host in &table.nodes {
         all.extend(host.issues.iter().map(|it| lines(&host.name, &host.name, it)));
@@ -94,8 +95,9 @@ fn details(table: &Table) -> String {
     {
         let title = format!("{id} on {node}");
         for issue in cell.issues.iter().filter(|it| it.kind != UNCHECKED) {
-            let accept = (issue.impact >= Impact::Risk)
-                .then(|| format!("     if it is intended: systole verify {id} --accept {}\n", issue.key()));
+            let remedy = Remedy::Accept { resource: id.clone(), key: issue.key() };
+            let accept = (issue.impact >= Impact::Risk && issue.kind != EXCESS)
+                .then(|| format!("     if it is intended: {}\n", remedy.command(manager)));
             all.push(lines(&title, node, issue) + &accept.unwrap_or_default());
         }
         all.extend(cell.notes.iter().map(|it| format!("Note: {title}: {}\n", plain(it))));

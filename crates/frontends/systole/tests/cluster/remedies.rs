@@ -185,3 +185,38 @@ fn a_bound_service_has_a_failover_state_but_is_no_finding() {
     assert!(json("systole why a --json").to_string().contains(r#""state":"blocked""#));
     assert!(status["can_fail_over"] != false && metrics.contains("systole_failover_blocked 0"), "{status}");
 }
+
+#[test]
+fn only_a_successful_operation_asks_for_a_longer_timeout() {
+    let saved = Saved::new(DELAY, "primitive a DUMMY");
+    for (code, is_advised) in [(0, true), (1, false)] {
+        let entry = format!("<lrm_rsc_op id=\"a_last_0\" exec-time=\"19000\" rc-code=\"{code}\"/>");
+        let path = "//lrm_resource[@id='a']/*[@operation='start']";
+        says(&saved.run(&format!("cibadmin --modify --xpath \"{path}\" --xml-text '{entry}'")), 0, "");
+        assert_eq!(saved.findings().iter().any(|it| it.0 == 33), is_advised);
+    }
+}
+
+#[test]
+fn the_status_fits_a_terminal_and_shows_trouble_first() {
+    let many = String::from_iter(
+        (0..60).map(|it| format!("primitive a-service-with-a-very-long-name-that-needs-room-{it} DUMMY; ")),
+    );
+    let site = "primitive ip IPaddr2 params ip=192.0.2.1; primitive web DUMMY; group site ip web";
+    let saved = Saved::new(DELAY, &format!("{many}{site}; location nowhere site rule -inf: defined #uname"));
+    let terminal = |options: &str| {
+        saved.run(&format!(
+            "NO_COLOR=1 script -qec 'stty cols 80 rows 24; systole status {options}' /dev/null"
+        ))
+    };
+    let screen = terminal("--exit-code");
+    says(&screen, 1, "CRITICAL: site is down");
+    let lines = Vec::from_iter(screen.out.lines());
+    assert!(lines.len() <= 22 && lines.iter().all(|it| it.len() <= 80), "{}", screen.out);
+    assert_eq!(Vec::from_iter(lines[3].split_whitespace()), ["site", "down", "-", "192.0.2.1", "-"]);
+    assert_eq!(screen.out.matches("constraint nowhere keeps").count(), 1, "{}", screen.out);
+    for full in [terminal("--full"), terminal("-A"), saved.run("systole status")] {
+        says(&full, 0, "Full List of Resources");
+    }
+    assert_eq!(saved.run("LINES= systole status --brief").out.matches("\na-service").count(), 60);
+}

@@ -3,6 +3,7 @@
 //! Everything is read from the scheduler's own records; nothing is decided here. Where several nodes are possible,
 //! the one that needs the least is explained.
 
+pub(crate) mod attributes;
 mod history;
 mod place;
 mod promotion;

@@ -209,7 +209,10 @@ matches!(part.change, Change::Add(score) | Change::Set(score) if score.is_minus_
     fn explain(&mut self, leaf: ResourceId, node: NodeId, reason: Reason) -> Option<Vec<Obstacle>> {
         let one = |cause: Cause| Some(vec![here(cause)]);
         match reason {
-            Reason::Location(id) => one(self.location(node, id)),
+            Reason::Location(id) => {
+                let ban = self.location(node, id);
+                self.behind_rule(leaf, node, &ban).or_else(|| one(ban))
+            }
             Reason::Colocation(id) => self.colocation(leaf, node, id),
             Reason::FailureThreshold { resource, node, fail_count } => {
                 one(self.threshold(resource, node, fail_count))

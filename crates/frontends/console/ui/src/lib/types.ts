@@ -55,6 +55,7 @@ export interface ConfiguredObject {
 
 export interface Attention {
   text: string;
+  details: string[];
   resources: string[];
   nodes: string[];
   author: [user: string, seconds: number] | null;
@@ -182,6 +183,7 @@ export interface NodeRow extends Node {
   addresses: string[];
   dead_links: string[];
   standby: boolean;
+  drained: boolean;
   maintenance: boolean;
   online: boolean;
   running: string[];

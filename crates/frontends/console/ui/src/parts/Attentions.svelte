@@ -22,6 +22,7 @@
           {#if it.nodes.length && it.resources.length}<small>affects</small>{/if}
           <Names names={it.resources} />
           {#if it.author}<small>by {it.author[0]}, {ago(it.author[1] * 1000, shared.now)}</small>{/if}
+          {#each it.details as text}<small class="block">{prose(text)}</small>{/each}
           {#if it.explanation}<small class="block sentence">{prose(it.explanation)}.</small>{/if}
           {#if it.command}<small class="block">To fix it: {#if isCommand(it.command)}<code>{it.command}</code>{:else}{prose(it.command)}{/if}</small>{/if}
         </div>

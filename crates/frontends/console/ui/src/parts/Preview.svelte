@@ -15,7 +15,7 @@
   const asked = untrack(() => props.asked);
   const wishes = asked.proposals.map((it) => it.wish);
   const fencing = wishes.find((it) => ['fence', 'test-fencing', 'confirm-fenced'].includes(it.do));
-  const isImmediate = fencing || wishes[0].do === 'set-running';
+  const isImmediate = fencing || ['set-running', 'drain'].includes(wishes[0].do);
   /** The change set that the pages show. A further change builds on it, so it cannot be applied alone. */
   const pending = asked.kind === 'change set' || asked.plan || isImmediate ? [] : shared.pending;
   let preview = $state.raw<Preview | null>(null);
@@ -42,7 +42,7 @@
     try {
       const { warning } = await ask<{ warning?: string }>('/data/apply', { wishes, promise: accepted.promise });
       if (asked.kind === 'change set') setChangeSet(shared.changeSet.filter((it) => !asked.proposals.includes(it)));
-      finish(warning ?? 'accepted by the cluster', Boolean(warning));
+      finish(warning ?? (wishes[0].do === 'drain' ? 'started; the hosts are checked first' : 'accepted by the cluster'), Boolean(warning));
       void refresh();
     } catch (error) {
       const { status, message } = error as Refusal;

@@ -1,6 +1,8 @@
 // Services, nodes, the network and the console itself fail.
 
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { dummy, end, until } from '../support/cluster.mjs';
 import { journey, quickJourney } from '../support/journey.mjs';
 import { Screen, signedIn } from '../support/screen.mjs';
@@ -109,4 +111,13 @@ journey('a fence test takes the typed name, and ends without the browser', async
   await until('the proof is recorded', async () => (await cluster.configuration()).includes('fence-proven'));
   const later = await Screen.open(`${url}#/nodes`, 'bob');
   await later.sees(/tested .*reboot by power on node\d, [\d.]+ s/s, later.find('row', /^node2/));
+});
+
+journey('a second copy is red, and leads the list', async () => {
+  const { cluster, screen } = await signedIn([dummy('web', 'meta multiple-active=block'), 'location home web 50: node2']);
+  writeFileSync(join(cluster.folder, 'node3/scratch/Dummy-web.state'), '');
+  await cluster.run('pcs resource refresh web');
+  await screen.sees('web has 2 copies', screen.find('status'));
+  await screen.find('button', 'Attention 1').waitFor();
+  await screen.sees('web is active on', screen.card('Needs attention').getByRole('listitem').first());
 });

@@ -109,3 +109,24 @@ journey('sign in, find, stop and start by keyboard alone, also at the width of a
     await screen.sees('Find anything by name');
   }
 });
+
+journey('a drain is refused if a service would stay down; otherwise it empties the node until the undrain', async () => {
+  const { cluster, screen } = await signedIn([...WEB, 'location cli-ban-web web rule -inf: #uname ne node2']);
+  await screen.go('node/node2');
+  await screen.press('Drain…');
+  await screen.sees(/cannot be drained safely.*web would be down/s, screen.dialog);
+  await screen.press('Cancel');
+  await cluster.run('pcs constraint delete cli-ban-web');
+  await cluster.settle();
+  await screen.press('Drain…');
+  await screen.sees('moves from node2 to node3', screen.dialog);
+  await screen.check('drain');
+  await screen.confirm();
+  await screen.go('');
+  await screen.runs('web', 'node3');
+  assert.match(await cluster.configuration(), /systole-drained/);
+  await screen.press('Undrain…');
+  await screen.confirm();
+  await screen.runs('web', 'node2');
+  await until('the undrain has ended', async () => !(await cluster.configuration()).includes('systole-drained'));
+});

@@ -2,9 +2,9 @@
 
 use change::Configuration;
 use change::unit_settings::UnitSettings;
-use view::why::Risk;
 
 use super::{Finding, Severity};
+use crate::why::Remedy;
 
 /// A clone is meant to run on several nodes, so it is left out.
 pub(super) fn offer(configuration: &Configuration) -> Option<Finding> {
@@ -17,13 +17,8 @@ pub(super) fn offer(configuration: &Configuration) -> Option<Finding> {
         .filter(is_single)
         .filter_map(|it| UnitSettings::of(configuration, it));
     let ids = Vec::from_iter(units.filter(|it| it.guard.is_none()).map(|it| it.resource));
-    (!ids.is_empty()).then(|| Finding {
-        number: 46,
-        severity: Severity::Note,
-        what: format!("{} can be started outside the cluster", ids.join(", ")),
-        why: "without a guard, a package upgrade, another unit or systemctl can start a second copy"
-            .to_owned(),
-        command: Vec::from_iter(ids.iter().map(|id| format!("systole service guard {id}"))).join("; "),
-        risk: Risk::Safe,
-    })
+    let what = format!("{} can be started outside the cluster", ids.join(", "));
+    let why = "without a guard, a package upgrade, another unit or systemctl can start a second copy";
+    let commands = Vec::from_iter(ids.iter().map(|id| format!("systole service guard {id}"))).join("; ");
+    (!ids.is_empty()).then(|| Finding::new(46, Severity::Note, what, why, Remedy::Steps(commands)))
 }

@@ -7,8 +7,9 @@ use cib::iso8601::Clock;
 use cib::value::{Role, Score};
 use scheduler::model::{Model, NodeId, PlanOptions, Resource, ResourceId};
 use scheduler::state::find_resource;
-use view::checkup::{Advice, Fix, Topic};
-use view::health::subjects::Subjects;
+
+use super::{Advice, Remedy, Topic};
+use crate::health::subjects::Subjects;
 
 /// More than any usual stickiness, and still no mandatory colocation.
 const STRONG_SCORE: &str = "100000";
@@ -25,10 +26,10 @@ pub(super) fn revise(all: &mut Vec<Advice>, cib: &Cib, now: Clock) {
             .position(|it| it.instances.iter().any(|it| *it == whole || model.is_ancestor(whole, *it)))
     };
     all.retain(|it| match &it.fix {
-        Fix::Colocate(one, other) => within(one)
+        Remedy::Colocate(one, other) => within(one)
             .zip(within(other))
             .is_none_or(|(one, other)| !subjects.hosts(one).is_disjoint(subjects.hosts(other))),
-        Fix::Meta(id, ..) if it.topic == Topic::MovesBack => {
+        Remedy::Meta(id, ..) if it.topic == Topic::MovesBack => {
             within(id).is_none_or(|it| subjects.bound_to(it).is_none())
         }
         _ => true,
@@ -59,7 +60,7 @@ fn outweighed(model: &Model) -> Vec<Advice> {
         let (own, wanted) = (places(model, it.dependent, false), places(model, it.primary, true));
         let [dependent, primary] = [it.dependent, it.primary].map(|it| &*model.resources[it].configured_id);
         let what = format!("{dependent} is not with the promoted instance of {primary}: other scores outweigh the constraint {constraint}");
-        let fix = Fix::Attribute { tag: "rsc_colocation", id: constraint, name: "score", value: STRONG_SCORE.to_owned() };
+        let fix = Remedy::Attribute { tag: "rsc_colocation", id: constraint, name: "score", value: STRONG_SCORE.to_owned() };
         (!own.is_empty() && !wanted.is_empty() && own.is_disjoint(&wanted)).then(|| Advice::new(Topic::OutweighedColocation, what, fix).of(dependent))
     });
     advice.collect()
@@ -85,6 +86,7 @@ fn lone_address(model: &Model) -> Option<Advice> {
     let what = format!(
         "the address {address} and the service {service} run on different nodes, and nothing ties them together"
     );
-    (!own.is_empty() && !other.is_empty() && own.is_disjoint(&other))
-        .then(|| Advice::new(Topic::LoneAddress, what, Fix::Colocate(address.clone(), service)).of(&address))
+    (!own.is_empty() && !other.is_empty() && own.is_disjoint(&other)).then(|| {
+        Advice::new(Topic::LoneAddress, what, Remedy::Colocate(address.clone(), service)).of(&address)
+    })
 }

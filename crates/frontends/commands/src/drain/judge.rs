@@ -1,10 +1,10 @@
 //! Whether a node can be taken out of service now, and whether one is fit to come back.
 
+use crate::watch::Snapshot;
+use crate::{Problem, clock, exit};
 use api::{HostIssue, Impact};
 use cib::options::NoQuorumPolicy;
 use cib::value::Role;
-use commands::watch::Snapshot;
-use commands::{Problem, clock, exit};
 use view::health::hosts::Table;
 use view::preview::{Preview, Trial};
 
@@ -27,7 +27,7 @@ pub struct Verdict {
 /// The error that lists these reasons, if there are any.
 pub fn refuse(title: &str, mut reasons: Vec<String>) -> Result<(), Problem> {
     reasons.dedup();
-    let list = String::from_iter(reasons.iter().map(|it| format!("\n  * {}", commands::plain(it))));
+    let list = String::from_iter(reasons.iter().map(|it| format!("\n  * {}", crate::plain(it))));
     if reasons.is_empty() { Ok(()) } else { Err(Problem::new(exit::UNSAFE, format!("{title}:{list}"))) }
 }
 

@@ -6,7 +6,7 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (
         1,
         &[Warning, Critical],
-        "The cluster has an active problem, such as a service that is down or a lost node.",
+        "The cluster has an active problem, such as a lost node, or a service that is down or runs twice.",
     ),
     (2, &[Warning], "A resource has a fail count."),
     (3, &[Note], "The cluster, a node or a resource is in maintenance."),
@@ -16,7 +16,7 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (7, &[Note, Warning], "The cluster waits for something; a warning if that needs an administrator."),
     (11, &[Critical], "A node cannot be fenced."),
     (12, &[Warning], "Fencing of a node has not been tested with its present devices."),
-    (13, &[Warning], "A daemon reports a problem on its node."),
+    (13, &[Warning, Critical], "A daemon reports a problem; critical if a service may run twice."),
     (14, &[Warning], "The nodes run different versions."),
     (15, &[Warning], "Corosync's token timeout is too short for the observed pauses."),
     (16, &[Note], "Corosync's token timeout could be shorter."),

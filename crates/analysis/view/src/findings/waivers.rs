@@ -1,19 +1,15 @@
 //! The settings in force that weaken the interlock's guarantee (`docs/fencing/guarantees.md`).
 
-use cib::options::NoQuorumPolicy;
-use cib::rule::RuleInput;
+use cib::options::{ClusterOptions, NoQuorumPolicy};
 use cluster_types::AnyNode;
 use cluster_types::fencing::devices::Devices;
-pub use scheduler::limits::Limits;
-use scheduler::limits::ResourceLimits;
+use scheduler::limits::{Limits, ResourceLimits};
 
 /// How many names a line lists.
 const LISTED: usize = 5;
 
 /// One line for each; none unless the interlock is enforced.
-pub fn in_force(cib: &cib::Cib, limits: &Limits, devices: &Devices) -> Vec<String> {
-    let now = crate::clock::now();
-    let options = cib.cluster_options(&RuleInput::at(now)).options;
+pub fn in_force(options: &ClusterOptions, limits: &Limits, devices: &Devices) -> Vec<String> {
     if !options.interlock_enforced {
         return Vec::new();
     }
@@ -41,11 +37,13 @@ pub fn in_force(cib: &cib::Cib, limits: &Limits, devices: &Devices) -> Vec<Strin
 }
 
 /// Their names, if fencing is enabled and there are any. Guests need no device.
-pub fn remotes_without_device(cib: &cib::Cib, limits: &Limits, devices: &Devices) -> Option<String> {
-    let now = crate::clock::now();
+pub fn remotes_without_device(
+    options: &ClusterOptions,
+    limits: &Limits,
+    devices: &Devices,
+) -> Option<String> {
     let remotes = limits.nodes.iter().filter(|(id, node)| node.launcher.is_none() && is_remote(id));
-    let is_fencing_on = cib.cluster_options(&RuleInput::at(now)).options.fencing_enabled;
-    names(remotes.map(|(id, _)| id).filter(|id| is_fencing_on && !devices.has_device_for(id)))
+    names(remotes.map(|(id, _)| id).filter(|id| options.fencing_enabled && !devices.has_device_for(id)))
 }
 
 fn is_remote(id: &str) -> bool {

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use crate::watch::{Snapshot, Watch};
+use crate::{Problem, exit};
 use api::CheckAction;
 use change::Configuration;
-use commands::watch::{Snapshot, Watch};
-use commands::{Problem, exit};
 use view::health::copies::Copies;
 use view::health::hosts::Table;
 
@@ -78,7 +78,7 @@ pub fn judge(
     hosts: Hosts<'_>,
     node: &str,
 ) -> Result<Verdict, Problem> {
-    let trial = commands::trial::of_cluster(watch.session.client()?, now.configuration.document.clone())?;
+    let trial = crate::trial::of_cluster(watch.session.client()?, now.configuration.document.clone())?;
     judge::drain(now, trial, hosts, node)
 }
 
@@ -94,7 +94,7 @@ pub fn drain(
     if !mark::drained(&before.configuration).iter().any(|it| it == node) {
         let (now, table) = verify(watch, CheckAction::Agents)?;
         let hosts = Hosts { table: &table, allow_differences };
-        let trial = commands::trial::of_cluster(watch.session.client()?, now.configuration.document.clone())?;
+        let trial = crate::trial::of_cluster(watch.session.client()?, now.configuration.document.clone())?;
         // the session is strict, so of two drains at once, the second is judged with the first
         announce(&edit(watch, |configuration| {
             let mut trial = trial.clone();

@@ -6,7 +6,8 @@ use cib::iso8601::Clock;
 use cluster_types::fencing::devices::Devices;
 use cluster_types::fencing::outlook;
 use cluster_types::fencing::race::Race;
-use view::checkup::{Advice, Fix, Topic, has_priorities, has_priority_delay};
+
+use super::{Advice, Remedy, Topic, has_priorities, has_priority_delay};
 
 pub(super) fn advice(configuration: &Configuration, cib: &Cib, now: Clock) -> Vec<Advice> {
     let input = cib::rule::RuleInput::at(now.now);
@@ -27,7 +28,7 @@ fn race(configuration: &Configuration, devices: &Devices) -> Option<Advice> {
     Some(Advice::new(
         Topic::FenceRace,
         "two nodes can fence each other at the same moment: neither is delayed enough more than the other",
-        Fix::Device(device.id.clone(), "pcmk_delay_max", format!("{}s", longest / 1000 + 15)),
+        Remedy::Device(device.id.clone(), "pcmk_delay_max", format!("{}s", longest / 1000 + 15)),
     ))
 }
 
@@ -45,7 +46,7 @@ fn only_bmc(devices: &Devices, nodes: &[String], has_watchdog: bool) -> Option<A
         Advice::new(
             Topic::OnlyBmc,
             format!("only a BMC can fence {}", exposed.join(", ")),
-            Fix::Manual(fix.to_owned()),
+            Remedy::Steps(fix.to_owned()),
         )
     })
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::Problem;
 use change::{Change, Configuration};
-use commands::Problem;
 use serde::{Deserialize, Serialize};
 use view::health::copies::{Copies, Survey};
 

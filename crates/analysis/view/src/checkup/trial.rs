@@ -1,16 +1,14 @@
 //! The advice of `systole doctor` about the configuration. Each fix is tried on a copy before it is offered.
 
-mod fencing;
-mod placement;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use change::Configuration;
 use cib::iso8601::Clock;
-use view::checkup::{Advice, Fix, Topic};
-use view::health::subjects::ACCEPTED;
-use view::preview::Trial;
-use view::why::Risk;
+
+use super::{Advice, Remedy, Topic, fencing, placement};
+use crate::health::subjects::ACCEPTED;
+use crate::preview::Trial;
+use crate::why::Risk;
 
 /// Fixes are tried together by topic. If that fails, so many of them are tried alone.
 const SINGLE_TRIALS: usize = 20;
@@ -38,7 +36,7 @@ pub fn tried(
     let mut found = Vec::new();
     for (topic, all) in by_topic {
         let (manual, all): (Vec<_>, Vec<_>) =
-            all.into_iter().partition(|it| matches!(it.fix, Fix::Manual(_)));
+            all.into_iter().partition(|it| matches!(it.fix, Remedy::Steps(_)));
         found.extend(manual.into_iter().map(|it| (it, usual_risk(topic))));
         let together = (all.len() > 1).then(|| try_out(configuration, now, &all));
         if together.is_some_and(|it| {
@@ -57,9 +55,9 @@ pub fn tried(
 }
 
 fn untried(configuration: &Configuration, now: Clock) -> Vec<Advice> {
-    let is_over = |constraint| crate::lifetime::is_over(configuration.document.element(constraint));
+    let is_over = |constraint| super::is_over(configuration.document.element(constraint), now.now);
     let (cib, _) = cib::Cib::from_document(&configuration.document);
-    let mut all = view::checkup::advice(configuration, is_over);
+    let mut all = super::advice(configuration, is_over);
     all.extend(fencing::advice(configuration, &cib, now));
     placement::revise(&mut all, &cib, now);
     all
@@ -78,7 +76,7 @@ fn is_accepted(configuration: &Configuration, advice: &Advice) -> bool {
 
 fn try_out(configuration: &Configuration, now: Clock, all: &[Advice]) -> Effect {
     let mut changed = configuration.clone();
-    let is_applied = all.iter().all(|it| it.fix.apply(&mut changed).is_some());
+    let is_applied = all.iter().all(|it| it.fix.apply(&mut changed));
     let mut trial = Trial::new(configuration.document.clone(), now);
     trial.replace(changed.document);
     trial.settle();
@@ -101,7 +99,7 @@ fn judged(advice: Advice, effect: Option<Effect>) -> Option<(Advice, Risk)> {
     let is_guess =
         matches!(advice.topic, Topic::ApartThoughOrdered | Topic::OutweighedColocation | Topic::LoneAddress);
     let without_command =
-        |text: String| Some((Advice { fix: Fix::Manual(text), ..advice.clone() }, Risk::Safe));
+        |text: String| Some((Advice { fix: Remedy::Steps(text), ..advice.clone() }, Risk::Safe));
     match effect {
         None => without_command(
             "fix the other findings of this number first; 'systole doctor' then tries a fix for this one"

@@ -1,0 +1,75 @@
+//! Findings about the configuration.
+
+use change::maintenance::{self, Rest};
+use change::{Configuration, findings};
+use cib::iso8601::Clock;
+
+use super::{Cluster, Finding, Local, Severity};
+use crate::checkup::{self, Advice, Topic};
+use crate::why::{Remedy, Risk};
+
+pub(super) fn findings(cluster: Cluster<'_>, local: &Local) -> Vec<Finding> {
+    [in_maintenance(cluster), advice(cluster.configuration, cluster.now, |_| true), mistakes(cluster, local)]
+        .concat()
+}
+
+/// Settings that are valid and yet will hurt. Each remedy has been tried on a copy.
+pub fn advice(configuration: &Configuration, now: Clock, is_wanted: impl Fn(Topic) -> bool) -> Vec<Finding> {
+    let finding = |(it, risk): (Advice, Risk)| {
+        let severity = match it.topic {
+            topic if topic.is_grave() => Severity::Critical,
+            topic if topic.is_note() => Severity::Note,
+            _ => Severity::Warning,
+        };
+        let resources = match &it.fix {
+            Remedy::Colocate(dependent, primary) => vec![primary.clone(), dependent.clone()],
+            _ => Vec::new(),
+        };
+        Finding {
+            risk,
+            resources,
+            ..Finding::new(it.topic.number(), severity, it.what, it.topic.why(), it.fix)
+        }
+    };
+    checkup::tried(configuration, now, is_wanted).into_iter().map(finding).collect()
+}
+
+/// Name, end and reason.
+pub fn maintenance_line(rest: &Rest) -> String {
+    let until = rest.until.as_ref().map(|it| format!(" until {it}")).unwrap_or_default();
+    let reason = rest.reason.as_ref().map(|it| format!(": {it}")).unwrap_or_default();
+    format!("{}{until}{reason}", rest.of)
+}
+
+fn in_maintenance(cluster: Cluster<'_>) -> Vec<Finding> {
+    let finding = |line: &str, name, is_node| {
+        let why = "the cluster neither monitors nor recovers it";
+        Finding::new(
+            3,
+            Severity::Note,
+            format!("in maintenance: {line}"),
+            why,
+            Remedy::EndMaintenance { name, is_node },
+        )
+    };
+    let whole =
+        cluster.options().maintenance_mode.then(|| finding("(cluster): maintenance-mode=true", None, false));
+    let parts = maintenance::all(cluster.configuration, cluster.now).into_iter();
+    whole
+        .into_iter()
+        .chain(parts.map(|it| finding(&maintenance_line(&it), Some(it.of), it.is_node)))
+        .collect()
+}
+
+/// Names and values that do not do what they say.
+fn mistakes(cluster: Cluster<'_>, local: &Local) -> Vec<Finding> {
+    let (document, now) = (&cluster.configuration.document, cluster.now.now);
+    let errors = findings::findings(document, now).into_iter().filter(|it| it.is_error).map(|it| it.text);
+    let typos = findings::typos(document, now);
+    let typos = typos.places().map(|(place, text)| format!("{place}: {text}"));
+    let finding = |what: String| {
+        let remedy = Remedy::Steps("crm_verify -LVV".to_owned());
+        Finding::new(41, Severity::Warning, what, "the cluster ignores invalid configuration", remedy)
+    };
+    errors.chain(typos).chain(local.conflicts.iter().cloned()).map(finding).collect()
+}
