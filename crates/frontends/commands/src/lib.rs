@@ -9,6 +9,7 @@ pub mod codes;
 pub mod colour;
 pub mod conflicts;
 pub mod copies;
+pub mod corosync_conf;
 pub mod drain;
 pub mod effect;
 pub mod exit;
