@@ -222,6 +222,9 @@ impl<'a> Driver<'a> {
                 return Ok(());
             }
         };
+        if matches!(deed, Deed::Restart | Deed::DeleteCib) {
+            self.note(Kind::Start, on);
+        }
         self.open(kind, on, None);
         self.launch(node, line, repairs)
     }
