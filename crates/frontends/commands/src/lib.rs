@@ -2,6 +2,7 @@
 //! this host. Nothing here has words of its own for users but where a file or the cluster cannot be reached.
 
 pub mod archive;
+pub mod attribute_order;
 pub mod authors;
 pub mod checkup;
 pub mod cib_file;

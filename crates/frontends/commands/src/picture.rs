@@ -130,7 +130,9 @@ impl Picture {
             universal: &universal_time,
         };
         let document = if legacy {
-            xml::legacy_monitor(&input, crate::version::COMPATIBLE)
+            let mut document = xml::legacy_monitor(&input, crate::version::COMPATIBLE);
+            crate::attribute_order::arrange_status(&mut document, crate::attribute_order::is_caller_pcp());
+            document
         } else {
             xml::monitor(&input)
         };

@@ -201,7 +201,11 @@ fn carry_out(command: Command, given: &Given, out: &mut Output) -> Result<(), Pr
         } else {
             let is_known = query.section.as_deref().is_none_or(|section| SCOPES.contains(&section));
             let answer = if is_known { session.query_cib(&query) } else { Err(nothing_there()) };
-            show(&answer.map_err(refused)?, out);
+            let mut text = answer.map_err(refused)?;
+            if session.is_live() {
+                commands::attribute_order::arrange_cib(&mut text);
+            }
+            show(&text, out);
             Ok(())
         };
     };
