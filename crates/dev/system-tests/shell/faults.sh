@@ -88,6 +88,13 @@ fill_journal_socket() {
             while True:
                 log.send(b"<7>" + b"." * 4000 + b"\n", socket.MSG_DONTWAIT)
         except BlockingIOError:
+            pass
+        # a new socket each time, so that the queue of journald fills and not the buffer of the sender
+        try:
+            while True:
+                with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as entry:
+                    entry.sendto(b"PRIORITY=7\nMESSAGE=.\n", socket.MSG_DONTWAIT, "/run/systemd/journal/socket")
+        except BlockingIOError:
             pass' "$(daemon_pid)"
 }
 

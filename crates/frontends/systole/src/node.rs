@@ -44,7 +44,7 @@ impl Arguments {
 /// Runs until the node ends; by default under a supervisor that starts it again.
 pub fn run(arguments: Arguments) -> ExitCode {
     if let Err(missing) = messaging::check_host(arguments.bus.is_none()) {
-        eprintln!("systole daemon: {missing}");
+        daemon::print_error(&format!("systole daemon: {missing}"));
         // neither the supervisor nor systemd starts it again (rule 4.38.3)
         return ExitCode::from(100);
     }
@@ -105,7 +105,7 @@ fn daemon_ended(ended: Result<i32, daemon::DaemonError>) -> ExitCode {
     match ended {
         Ok(code) => ExitCode::from(u8::try_from(code).unwrap_or(1)),
         Err(error) => {
-            eprintln!("systole daemon: {error}");
+            daemon::print_error(&format!("systole daemon: {error}"));
             ExitCode::from(error.exit_code())
         }
     }

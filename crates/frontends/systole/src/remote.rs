@@ -25,7 +25,7 @@ pub struct Arguments {
 
 pub fn run(arguments: Arguments) -> ExitCode {
     if let Err(missing) = messaging::check_host(false) {
-        eprintln!("systole remote: {missing}");
+        daemon::print_error(&format!("systole remote: {missing}"));
         // systemd does not start it again
         return ExitCode::from(100);
     }
@@ -37,7 +37,7 @@ pub fn run(arguments: Arguments) -> ExitCode {
     match daemon::run_remote(&config) {
         Ok(code) => ExitCode::from(u8::try_from(code).unwrap_or(1)),
         Err(error) => {
-            eprintln!("systole remote: {error}");
+            daemon::print_error(&format!("systole remote: {error}"));
             ExitCode::from(error.exit_code())
         }
     }

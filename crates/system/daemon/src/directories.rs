@@ -25,10 +25,10 @@ pub(crate) fn prepare(paths: &Paths, is_runtime: bool) -> Result<(), DaemonError
     // a problem that only affects other users does not keep the node out of the cluster
     let warn = |directory: &Path, result: io::Result<()>| {
         if let Err(error) = result {
-            crate::logging::stderr_line(&format!(
-                "systole daemon: cannot set up {}: {error}",
-                directory.display()
-            ));
+            crate::logging::stderr_line(
+                crate::logging::Priority::Warning,
+                &format!("systole daemon: cannot set up {}: {error}", directory.display()),
+            );
         }
     };
     for directory in paths.expected_by_agents().into_iter().filter(|it| paths.is_runtime(it) == is_runtime) {

@@ -8,9 +8,9 @@ use api::{Event, PlanTimes, Severity};
 use cluster::event::{DaemonEnd, Start, Topic};
 use cluster::{Asker, EventKind, Sight};
 use tokio::sync::{Notify, watch};
-use view::plain::plain;
 
 use crate::event_log::Quota;
+use crate::logging::{Phrases, log_event};
 
 /// Entries that are kept for late readers.
 const KEPT: usize = 10_000;
@@ -22,6 +22,7 @@ pub(crate) struct Journal {
     newest: watch::Sender<u64>,
     new_reader: Notify,
     plans: Mutex<PlanClock>,
+    phrases: Mutex<Phrases>,
 }
 
 /// Measures plans from their announcement until the cluster is settled or the next plan takes over.
@@ -202,6 +203,7 @@ impl Journal {
             newest: watch::Sender::new(0),
             new_reader: Notify::new(),
             plans: Mutex::default(),
+            phrases: Mutex::new(Phrases::new(node)),
         }
     }
 
@@ -325,6 +327,7 @@ impl Journal {
         let at = u64::try_from(event.at).unwrap_or(0);
         self.plans.lock().unwrap_or_else(std::sync::PoisonError::into_inner).note(&event.kind, at);
         let (severity, kind) = class(&event.kind);
+        self.phrases.lock().unwrap_or_else(std::sync::PoisonError::into_inner).log(kind, &event.kind);
         let logged =
             if self.is_routine_elsewhere(&event.kind, severity) { Severity::Debug } else { severity };
         self.add(severity, logged, kind, Content::event(event.kind, event.why), at);
@@ -341,14 +344,10 @@ impl Journal {
     }
 
     fn add(&self, severity: Severity, logged: Severity, kind: &'static str, content: Content, time_ms: u64) {
-        // an entry is a line, whatever an attribute's value or an agent says
-        match logged {
-            // more users can read the log than a unit's journal
-            _ if content.is_evidence() => {}
-            Severity::Error => tracing::error!(kind, "{}", plain(&content.message())),
-            Severity::Warning => tracing::warn!(kind, "{}", plain(&content.message())),
-            Severity::Debug => tracing::debug!(kind, "{}", plain(&content.message())),
-            Severity::Info | Severity::Notice => tracing::info!(kind, "{}", plain(&content.message())),
+        // more users can read the log than a unit's journal
+        if !content.is_evidence() {
+            let event = if let Content::Event { kind, .. } = &content { Some(kind) } else { None };
+            log_event(logged.into(), kind, event, || content.message());
         }
         let mut entries = self.lock();
         if content.is_plan() {

@@ -1,13 +1,19 @@
 //! Where the daemon's log lines go. Each destination has a bounded queue and a thread, so none can block or end the daemon, or
 //! hold up the other.
 
+mod event;
 mod file;
+mod journald;
+mod layer;
+mod line;
+mod phrases;
 mod queue;
 mod stderr;
+mod unit;
 
 use std::backtrace::{Backtrace, BacktraceStatus};
-use std::io;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Instant;
 
 use tracing::Level;
@@ -15,6 +21,10 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::prelude::*;
 
 use crate::{DaemonError, Log};
+pub(crate) use event::log_event;
+use line::Line;
+pub(crate) use line::Priority;
+pub(crate) use phrases::Phrases;
 
 pub(crate) fn log_to(log: &Log) -> Result<(), DaemonError> {
     let destinations = match log {
@@ -26,7 +36,10 @@ pub(crate) fn log_to(log: &Log) -> Result<(), DaemonError> {
                 && let Err(error) = file::start(path.clone(), file::open_host_log)
             {
                 // no reason to keep a node out of the cluster
-                stderr_line(&format!("systole daemon: cannot log to a file: {}: {error}", path.display()));
+                stderr_line(
+                    Priority::Warning,
+                    &format!("systole daemon: cannot log to a file: {}: {error}", path.display()),
+                );
             }
             Destinations { stderr: true, file: path.is_some() }
         }
@@ -38,16 +51,26 @@ pub(crate) fn log_to(log: &Log) -> Result<(), DaemonError> {
         }
     };
     let filter = filter(std::env::var("SYSTOLE_LOG").ok(), crate::host_setting("debug"));
-    let lines = tracing_subscriber::fmt().with_max_level(Level::TRACE).with_ansi(false);
+    let lines = layer::Lines(move |line: Line| destinations.push(line));
     // a second subscriber, set by the caller or an earlier run in this process, is no reason to stop
-    let _ = lines.with_writer(move || destinations).finish().with(filter).try_init();
+    let _ = tracing_subscriber::registry().with(lines).with(filter).try_init();
     log_panics(Destinations { stderr: true, ..destinations });
     Ok(())
 }
 
 /// Writes a line to standard error. It needs no set-up, and never blocks or panics.
-pub(crate) fn stderr_line(line: &str) {
-    stderr::push(format!("{line}\n").as_bytes());
+pub(crate) fn stderr_line(priority: Priority, text: &str) {
+    stderr::push(Line::new(priority, text).into());
+}
+
+/// Prints why a daemon cannot run. In the journal it has the priority of an error.
+pub fn print_error(text: &str) {
+    if journald::has_stderr() {
+        stderr_line(Priority::Error, text);
+        flush();
+    } else {
+        eprintln!("{text}");
+    }
 }
 
 /// Waits until all lines are written, but at most a second. Call it before the process ends or is replaced.
@@ -65,25 +88,14 @@ struct Destinations {
 }
 
 impl Destinations {
-    fn push(self, line: &[u8]) {
+    fn push(self, line: Line) {
+        let line = Arc::new(line);
         if self.stderr {
-            stderr::push(line);
+            stderr::push(line.clone());
         }
         if self.file {
             file::QUEUE.push(line);
         }
-    }
-}
-
-/// The subscriber writes each line with one call.
-impl io::Write for Destinations {
-    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        self.push(line);
-        Ok(line.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
     }
 }
 
@@ -94,7 +106,8 @@ fn log_panics(destinations: Destinations) {
         let name = thread.name().unwrap_or("<unnamed>");
         let trace =
             if trace.status() == BacktraceStatus::Captured { trace.to_string() } else { String::new() };
-        destinations.push(format!("thread '{name}' {panic}\n{trace}").as_bytes());
+        destinations
+            .push(Line::new(Priority::Critical, format!("thread '{name}' {panic}\n{trace}").trim_end()));
         if name == "main" {
             // the process may end now
             flush();

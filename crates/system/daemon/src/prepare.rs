@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::logging::stderr_line;
+use crate::logging::{Priority, stderr_line};
 use crate::{DaemonError, Paths, checkpoint, directories, disk_thread, surroundings};
 
 /// Longest path of a Unix socket.
@@ -27,10 +27,11 @@ pub(crate) fn create(paths: &Paths) -> Result<(), DaemonError> {
     let own = paths.clone();
     match disk_thread::run(PATIENCE, move || create_stored(&own)) {
         Some(Ok(())) => {}
-        Some(Err(error)) => stderr_line(&format!("systole daemon: {error}")),
-        None => {
-            stderr_line(&format!("systole daemon: not waiting for {}, which is slow", paths.state.display()))
-        }
+        Some(Err(error)) => stderr_line(Priority::Warning, &format!("systole daemon: {error}")),
+        None => stderr_line(
+            Priority::Warning,
+            &format!("systole daemon: not waiting for {}, which is slow", paths.state.display()),
+        ),
     }
     Ok(())
 }
@@ -51,7 +52,7 @@ fn create_stored(paths: &Paths) -> Result<(), DaemonError> {
 /// A full or read-only file system keeps no node out.
 fn write_pid(file: &Path) {
     if let Err(error) = fs::write(file, format!("{}\n", std::process::id())) {
-        stderr_line(&format!("systole daemon: cannot write {}: {error}", file.display()));
+        stderr_line(Priority::Warning, &format!("systole daemon: cannot write {}: {error}", file.display()));
     }
 }
 

@@ -65,6 +65,7 @@ fn run_node(config: DaemonConfig) -> Result<i32, DaemonError> {
     let engine: Arc<dyn Engine> = Arc::from(engine);
     let runtime = crate::blocking::runtime()
         .map_err(|source| DaemonError::File { path: config.paths.state.clone(), source })?;
+    crate::presence::announce(&config.paths);
     let alerts = Alerts::new();
     let sbd = crate::sbd::Server::start(engine.local().clone());
     let reporter = sbd.as_ref().map(crate::sbd::Server::reporter);
@@ -81,6 +82,9 @@ fn run_node(config: DaemonConfig) -> Result<i32, DaemonError> {
     }
     // what still runs here belongs to resources and outlives this daemon; its successor finds the records
     std::mem::forget(runtime);
+    if supervisor::FINAL.contains(&code) {
+        crate::presence::withdraw(&config.paths);
+    }
     prepare::remove(&config.paths);
     Ok(code)
 }
@@ -255,7 +259,7 @@ async fn finish(
     let (code, reason) = match ending {
         Ending::Left { code, reason } => (code, reason),
         Ending::Panic { reason } => {
-            tracing::error!(reason, "this node is fencing itself");
+            tracing::error!(log.priority = "crit", reason, "this node is fencing itself");
             checkpoint.discard();
             crate::logging::flush();
             end::panic(config.panic, &config.paths.state);

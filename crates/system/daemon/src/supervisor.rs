@@ -38,7 +38,7 @@ use rustix::process::{Signal, WaitOptions};
 use self::process::{Daemon, EXIT_FILE, Process};
 use self::signals::{OLD_DAEMON, Signals};
 use self::upgrade::{Progress, Upgrade};
-use crate::logging::{self, stderr_line};
+use crate::logging::{self, Priority, stderr_line};
 use crate::pulse::Pulse;
 use crate::{DaemonError, PanicAction, checkpoint, end, handover};
 
@@ -118,7 +118,10 @@ impl Supervision {
             if found.is_none() && !checkpoint::is_unfinished(&self.paths.running) {
                 return 0;
             }
-            stderr_line("systole daemon: the supervisor has died during a stop: finishing the stop");
+            stderr_line(
+                Priority::Warning,
+                "systole daemon: the supervisor has died during a stop: finishing the stop",
+            );
         }
         let mut upgrade = old.map(|pid| Upgrade::begin(&self.paths, pid));
         let (mut pause, mut starts_to_leave) = (Duration::ZERO, 0);
@@ -149,10 +152,13 @@ impl Supervision {
                         continue;
                     }
                     if let Some(action) = self.fail_fast {
-                        stderr_line(&format!(
-                            "systole daemon: {}: PCMK_fail_fast: bringing this host down",
-                            describe(ended)
-                        ));
+                        stderr_line(
+                            Priority::Critical,
+                            &format!(
+                                "systole daemon: {}: PCMK_fail_fast: bringing this host down",
+                                describe(ended)
+                            ),
+                        );
                         logging::flush();
                         end::panic(action, &self.paths.state);
                         return PANICKED;
@@ -164,7 +170,7 @@ impl Supervision {
             if begun.elapsed() >= LIVED {
                 pause = Duration::ZERO;
             }
-            stderr_line(&format!("systole daemon: {problem}: restarting it"));
+            stderr_line(Priority::Error, &format!("systole daemon: {problem}: restarting it"));
             std::thread::sleep(if signals.asked() { Duration::ZERO } else { pause });
             if signals.asked() && !must_leave() {
                 return 0;
@@ -226,7 +232,7 @@ impl Supervision {
                 Some(Progress::GivenUp) | None => upgrade = None,
             }
             if let Err(reason) = pulse.feel() {
-                stderr_line(&format!("systole daemon: {reason}: killing it"));
+                stderr_line(Priority::Error, &format!("systole daemon: {reason}: killing it"));
                 daemon.process.signal(Signal::KILL);
                 while !daemon.process.has_ended(upgrade::PAUSE) {}
             }
@@ -240,6 +246,7 @@ impl Supervision {
                 signals.release();
             } else if !has_connected && begun.elapsed() > CONNECTING && signals.asked() && signals.release() {
                 stderr_line(
+                    Priority::Error,
                     "systole daemon: no connection to the cluster: stopping without leaving it, so resources may still run",
                 );
                 cause = Cause::NoConnection;

@@ -143,7 +143,10 @@ impl OldDaemon {
         let record = Record::new(self.healthy_at + 1000, duty);
         if let Err(error) = record.write(directory, &mut None) {
             let path = path(directory);
-            crate::logging::stderr_line(&format!("systole daemon: cannot write {}: {error}", path.display()));
+            crate::logging::stderr_line(
+                crate::logging::Priority::Warning,
+                &format!("systole daemon: cannot write {}: {error}", path.display()),
+            );
         }
     }
 }

@@ -17,6 +17,7 @@ mod kills;
 mod maintenance;
 mod masks;
 mod mistakes;
+mod monitoring;
 mod notices;
 mod own_agents;
 mod remedies;

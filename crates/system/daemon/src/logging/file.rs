@@ -8,7 +8,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use super::queue::Queue;
-use super::stderr_line;
+use super::{Priority, stderr_line};
 use crate::stalls;
 
 /// How long the start waits to learn whether the file can be opened.
@@ -31,7 +31,7 @@ pub(super) fn start(path: PathBuf, open: Open) -> io::Result<()> {
         QUEUE.serve(|line| {
             stalls::watch(&path, || {
                 let mut opened = file.take().map_or_else(|| open(&path), Ok)?;
-                opened.write_all(line)?;
+                opened.write_all(line.for_file().as_bytes())?;
                 file = Some(opened);
                 Ok(())
             })
@@ -53,7 +53,10 @@ pub(super) fn open_host_log(path: &Path) -> io::Result<File> {
         && let Err(error) = platform::users::give_to_cluster_user(path)
             .and_then(|()| file.set_permissions(fs::Permissions::from_mode(0o660)))
     {
-        stderr_line(&format!("systole daemon: cannot set the permissions of {}: {error}", path.display()));
+        stderr_line(
+            Priority::Warning,
+            &format!("systole daemon: cannot set the permissions of {}: {error}", path.display()),
+        );
     }
     Ok(file)
 }

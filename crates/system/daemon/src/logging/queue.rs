@@ -2,8 +2,10 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
+
+use super::line::{Line, Priority};
 
 /// No further line is taken while so many bytes wait.
 const MOST_BYTES: usize = 2 << 20;
@@ -19,7 +21,7 @@ pub(super) struct Queue {
 
 struct State {
     /// Each with the number of lines that were dropped just before it.
-    lines: VecDeque<(u64, Vec<u8>)>,
+    lines: VecDeque<(u64, Arc<Line>)>,
     bytes: usize,
     /// Lines dropped since the last one that was taken.
     dropped: u64,
@@ -36,48 +38,48 @@ impl Queue {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// `line` includes its line break.
-    pub fn push(&self, line: &[u8]) {
+    pub fn push(&self, line: Arc<Line>) {
         let mut state = self.lock();
         if state.bytes >= MOST_BYTES {
             state.dropped += 1;
             return;
         }
         let dropped = std::mem::take(&mut state.dropped);
-        state.bytes += line.len();
-        state.lines.push_back((dropped, line.to_vec()));
+        state.bytes += line.size();
+        state.lines.push_back((dropped, line));
         drop(state);
         self.filled.notify_one();
     }
 
     /// The work of the destination's thread. A line that `write` refuses counts as dropped.
-    pub fn serve(&self, mut write: impl FnMut(&[u8]) -> io::Result<()>) -> ! {
+    pub fn serve(&self, mut write: impl FnMut(&Line) -> io::Result<()>) -> ! {
         let mut lost = 0;
         loop {
             let (dropped, line) = self.next();
             lost += dropped;
-            if lost > 0 && write(notice(lost).as_bytes()).is_ok() {
+            if lost > 0 && write(&notice(lost)).is_ok() {
                 lost = 0;
             }
-            if !line.is_empty() && (lost > 0 || write(&line).is_err()) {
+            if line.is_some_and(|line| lost > 0 || write(&line).is_err()) {
                 lost += 1;
             }
         }
     }
 
-    /// The line is empty if only the number of dropped ones is left to report.
-    fn next(&self) -> (u64, Vec<u8>) {
+    /// There is no line if only the number of dropped ones is left to report.
+    fn next(&self) -> (u64, Option<Arc<Line>>) {
         let mut state = self.lock();
         state.writing_since = None;
         while state.lines.is_empty() && state.dropped == 0 {
             self.emptied.notify_all();
             state = self.filled.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
-        let next =
-            state.lines.pop_front().unwrap_or_else(|| (std::mem::take(&mut state.dropped), Vec::new()));
-        state.bytes -= next.1.len();
         state.writing_since = Some(Instant::now());
-        next
+        let Some((dropped, line)) = state.lines.pop_front() else {
+            return (std::mem::take(&mut state.dropped), None);
+        };
+        state.bytes -= line.size();
+        (dropped, Some(line))
     }
 
     /// Waits until all lines are written: at most until [`FLUSH`] after `start`, and not at all for a destination that has
@@ -94,10 +96,10 @@ impl Queue {
     }
 }
 
-fn notice(lost: u64) -> String {
-    let now = jiff::Timestamp::now();
-    format!(
-        "{now:.6}  WARN daemon::logging: {lost} log lines were dropped: this log was blocked or not writable\n"
+fn notice(lost: u64) -> Line {
+    Line::new(
+        Priority::Warning,
+        format!("{lost} log lines were dropped: this log was blocked or not writable"),
     )
 }
 
@@ -112,14 +114,14 @@ mod tests {
     fn a_destination_that_hangs_costs_lines_and_their_number_is_logged() {
         static QUEUE: Queue = Queue::new();
         let (reader, mut writer) = io::pipe().unwrap();
-        std::thread::spawn(move || QUEUE.serve(|line| writer.write_all(line)));
-        let (line, total) = (format!("{}\n", "x".repeat(1023)), 3 * MOST_BYTES / 1024);
-        (0..total).for_each(|_| QUEUE.push(line.as_bytes()));
+        std::thread::spawn(move || QUEUE.serve(|line| writer.write_all(line.for_file().as_bytes())));
+        let (line, total) = (Arc::new(Line::new(Priority::Info, "x".repeat(1024))), 3 * MOST_BYTES / 1024);
+        (0..total).for_each(|_| QUEUE.push(line.clone()));
         QUEUE.flush(Instant::now());
-        assert!(QUEUE.lock().bytes < MOST_BYTES + line.len());
+        assert!(QUEUE.lock().bytes < MOST_BYTES + line.size());
         let (mut lines, mut written, mut dropped) = (BufReader::new(reader).lines(), 0, 0);
         while written + dropped < total {
-            match lines.next().unwrap().unwrap().split_once("logging: ") {
+            match lines.next().unwrap().unwrap().split_once("warning: ") {
                 Some((_, text)) => dropped += text.split(' ').next().unwrap().parse::<usize>().unwrap(),
                 None => written += 1,
             }
@@ -131,16 +133,16 @@ mod tests {
     fn refused_lines_are_counted_too() {
         static QUEUE: Queue = Queue::new();
         let ((sender, written), mut attempts) = (mpsc::channel(), 0);
-        let write = move |line: &[u8]| {
+        let write = move |line: &Line| {
             attempts += 1;
             if attempts <= 2 {
                 return Err(io::ErrorKind::StorageFull.into());
             }
-            sender.send(String::from_utf8_lossy(line).into_owned()).map_err(io::Error::other)
+            sender.send(line.text.clone()).map_err(io::Error::other)
         };
         std::thread::spawn(move || QUEUE.serve(write));
-        [b"a\n", b"b\n", b"c\n"].into_iter().for_each(|line| QUEUE.push(line));
-        assert!(written.recv().unwrap().contains(" 2 log lines were dropped"));
-        assert_eq!(written.recv().unwrap(), "c\n");
+        ["a", "b", "c"].into_iter().for_each(|text| QUEUE.push(Line::new(Priority::Info, text).into()));
+        assert!(written.recv().unwrap().starts_with("2 log lines were dropped"));
+        assert_eq!(written.recv().unwrap(), "c");
     }
 }

@@ -67,7 +67,10 @@ impl Signals {
             state.forward();
         } else if let Some(pid) = state.target.filter(|_| state.stops == 0) {
             logging::flush();
-            logging::stderr_line(&format!("systole daemon: cannot run the new program: {}", upgrade(pid)));
+            logging::stderr_line(
+                logging::Priority::Error,
+                &format!("systole daemon: cannot run the new program: {}", upgrade(pid)),
+            );
         }
     }
 

@@ -65,10 +65,10 @@ fn no_answer(error: impl std::fmt::Display) -> String {
 
 impl Upgrade<'_> {
     pub fn begin(paths: &Paths, daemon: u32) -> Upgrade<'_> {
-        logging::stderr_line(&format!(
-            "systole daemon: handing over to release {}",
-            env!("CARGO_PKG_VERSION")
-        ));
+        logging::stderr_line(
+            logging::Priority::Notice,
+            &format!("systole daemon: handing over to release {}", env!("CARGO_PKG_VERSION")),
+        );
         let watchdog = OldDaemon::find(&paths.running, daemon);
         Upgrade { paths, until: Instant::now() + LIMIT, obstacle: String::new(), watchdog }
     }
@@ -79,21 +79,24 @@ impl Upgrade<'_> {
             return Progress::Done;
         };
         if Instant::now() >= self.until {
-            self.report(&format!(
-                "the old daemon keeps running: the upgrade has waited {} s for {obstacle}",
-                LIMIT.as_secs()
-            ));
+            self.report(
+                logging::Priority::Warning,
+                &format!(
+                    "the old daemon keeps running: the upgrade has waited {} s for {obstacle}",
+                    LIMIT.as_secs()
+                ),
+            );
             return Progress::GivenUp;
         }
         if obstacle != self.obstacle {
-            self.report(&format!("the upgrade waits for {obstacle}"));
+            self.report(logging::Priority::Notice, &format!("the upgrade waits for {obstacle}"));
             self.obstacle = obstacle;
         }
         Progress::Waiting
     }
 
-    fn report(&self, text: &str) {
-        logging::stderr_line(&format!("systole daemon: {text}"));
+    fn report(&self, priority: logging::Priority, text: &str) {
+        logging::stderr_line(priority, &format!("systole daemon: {text}"));
         // without it, the script only has less to say
         let _ = fs::write(self.paths.runtime.join("upgrade"), format!("{text}\n"));
     }
