@@ -41,6 +41,9 @@ fence-agents
 ansible-core python3-apt
 ";
 
+/// Programs whose reports are compared on both managers.
+const MONITORING: &str = "pcp sosreport prometheus-hacluster-exporter\n";
+
 /// For the tests of Debian's services.
 const SERVICES: &str = "--reinstall apache2 nginx haproxy postgresql mariadb-server redis-server postfix bind9 bind9-host samba \
     memcached rpcbind webfs ssl-cert systemd-sysv\n";
@@ -94,8 +97,11 @@ fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
     let wanted = match kind {
         Kind::Fresh => format!("{STORE}{NEIGHBOURS}\n"),
         Kind::Debian13 => format!("{STORE}{NEIGHBOURS}\niptables\n"),
-        Kind::Pacemaker => format!("{STORE}{NEIGHBOURS}\n{CLIENTS}"),
-        Kind::PacemakerOf(_) => "--reinstall pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs\n".to_owned(),
+        Kind::Pacemaker => format!("{STORE}{NEIGHBOURS}\n{CLIENTS}{MONITORING}"),
+        Kind::PacemakerOf(suite) => {
+            let more = if suite == "trixie" { MONITORING } else { "" };
+            format!("--reinstall pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs\n{more}")
+        }
         // the rest was copied with the fresh tree
         Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\n".to_owned(),
         Kind::Database(_) => "resource-agents-paf iptables\n".to_owned(),
