@@ -78,7 +78,10 @@ impl<'r> Reader<'r> {
         {
             return;
         }
-        let (index, requested) = (self.cause_of_fencing(target, None, ""), node.fencing.map(|it| it.0));
+        let (index, requested) = (
+            self.cause_of_fencing(target, None, ""),
+            node.fencing.map(|it| it.0).filter(|it| *it < self.now),
+        );
         let when = match requested {
             _ if earliest < self.now && device.is_empty() && executor.is_empty() => {
                 " by now; the exact time is unknown".to_owned()

@@ -122,6 +122,7 @@ impl<'r> Reader<'r> {
         resources: impl IntoIterator<Item = &'a str>,
         node: Option<&str>,
     ) -> usize {
+        self.forget_recovered();
         let failure =
             matches!(kind, Kind::Failure | Kind::LostNode | Kind::Split | Kind::Fencing | Kind::SecondCopy);
         let mut cause = Cause {
@@ -211,6 +212,22 @@ impl<'r> Reader<'r> {
 
     fn is_in_gap(&self) -> bool {
         Gap::within(&self.record.gaps, self.now, self.now).any(|it| it.to_ms > self.now)
+    }
+
+    /// In a gap nothing shows when the cluster is idle, so a failure is over once its services run again.
+    fn forget_recovered(&mut self) {
+        if !self.is_in_gap() {
+            return;
+        }
+        let runs =
+            |id: &String| !self.copies.places(id).is_empty() && self.copies.down_by(id, self.now).is_none();
+        let is_over = |it: &Cause| {
+            it.incident.kind == Kind::Failure && !it.incident.steps.is_empty() && it.affected.iter().all(runs)
+        };
+        if let Some(index) = self.find(is_over) {
+            self.recent.remove(&index);
+            self.causes[index].incident.open = false;
+        }
     }
 
     fn forget_before(&mut self, time: u64) {

@@ -84,7 +84,7 @@ impl<'m> Evidence<'m> {
         let (row, name) = rows.find_map(|it| Some((it, pattern::part(it.text, line.message)?)))?;
         let resource = match row.about {
             About::Nothing => return None,
-            About::Host | About::AnyNode => None,
+            About::Host | About::AnyNode | About::Link => None,
             About::Unit | About::StoppedUnit if CLUSTER_UNITS.contains(&name) => None,
             About::Unit | About::StoppedUnit => Some(
                 self.units.as_ref().map_or(Some(name), |it| it.get(name).map(String::as_str))?.to_owned(),
@@ -134,9 +134,18 @@ impl<'m> Evidence<'m> {
             (about, Quote { time_ms, node, ..quote })
         }));
         let stops = Stops::of(facts);
-        all.retain(|(about, quote)| *about != About::StoppedUnit || !stops.explain(quote));
+        let left = BTreeSet::from_iter(
+            facts.iter().filter(|it| matches!(it.what, What::Left { .. })).map(|it| it.time_ms),
+        );
+        all.retain(|(about, quote)| match about {
+            About::StoppedUnit => !stops.explain(quote),
+            About::Link => {
+                left.range(quote.time_ms.saturating_sub(REPEAT)..quote.time_ms + 1000).next().is_none()
+            }
+            _ => true,
+        });
         all.iter_mut()
-            .filter(|it| matches!(it.0, About::AnyNode | About::Resource))
+            .filter(|it| matches!(it.0, About::AnyNode | About::Resource | About::Link))
             .for_each(|it| it.1.node.clear());
         let mut all = Vec::from_iter(all.into_iter().map(|it| it.1));
         all.sort_by_key(|it| it.time_ms);

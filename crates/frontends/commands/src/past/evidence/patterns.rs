@@ -9,6 +9,8 @@ pub(super) enum About {
     /// The host that wrote it.
     Host,
     AnyNode,
+    /// Any node, unless one has just shut down.
+    Link,
     /// The resource in the agent's tag, as in `IPaddr2(vip)`.
     Tag,
     /// The first part of the pattern is the resource, an operation key, or a systemd unit.
@@ -53,14 +55,14 @@ pub(super) const PATTERNS: &[Pattern] = &[
     row(Executor, "%[%] terminated with signal", Operation),
     row(Controller, "%@% output [ %", Operation),
     row(Controller, "High CPU load detected", Host),
-    row(Controller, "We were % just fenced", Host)
-        .advising("HOST was back before its fencing was confirmed. Delay the start of Corosync at boot"),
+    row(Controller, "We were % just fenced", Host),
     row(Controller, "Too many failures *to fence", AnyNode),
     row(Scheduler, "% cannot run on % due to reaching migration threshold", Resource),
     row(Scheduler, "Forcing % away from % after % failures", Resource),
     row(Pacemakerd, "*", Host).at_least(Level::Error),
     row(Fencer, "fence_%[%] stderr: [ %", AnyNode),
     row(Fencer, "fence_%[%] error output [ %", AnyNode),
+    row(Fencer, "%:% [ %", AnyNode).at_least(Level::Warning),
     row(Fencer, "Couldn't find anyone to fence", AnyNode),
     row(Fencer, "Operation *[%] ", AnyNode).at_least(Level::Error),
     row(FenceAgent, "*", AnyNode).at_least(Level::Warning),
@@ -76,7 +78,7 @@ pub(super) const PATTERNS: &[Pattern] = &[
     row(Corosync, "[TOTEM ] FAILED TO RECEIVE", AnyNode),
     row(Corosync, "[TOTEM ] Marking *FAULTY", AnyNode),
     row(Corosync, "[TOTEM ] The network interface is down", Host),
-    row(Corosync, "[KNET*] link: host: % link: % is down", AnyNode),
+    row(Corosync, "[KNET*] link: host: % link: % is down", Link),
     row(Corosync, "[VOTEQ*] lost contact with quorum device", AnyNode),
     row(Corosync, "*", Host).at_least(Level::Error),
     row(Sbd, "*Received command % from", Host),

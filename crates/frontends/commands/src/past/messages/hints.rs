@@ -28,6 +28,10 @@ impl Hints {
         let (kind, name) = match message {
             _ if self.0.len() >= MAX_HINTS => return,
             Message::Planned(it) if it.resource.is_empty() => return,
+            Message::Planned(it) if is_named_as_device(&it.resource) => (Kind::FenceDevice, &*it.resource),
+            Message::Result(it) if is_named_as_device(&it.operation.resource) => {
+                (Kind::FenceDevice, &*it.operation.resource)
+            }
             Message::Planned(it) if has_role() => (Kind::Promotable, &*it.resource),
             Message::Planned(it) if text.contains(&format!("{}:", it.resource)) => {
                 (Kind::Clone, &*it.resource)
@@ -69,4 +73,10 @@ impl Hints {
             };
         }
     }
+}
+
+fn is_named_as_device(resource: &str) -> bool {
+    resource
+        .split(['_', '-'])
+        .any(|it| ["stonith", "fence", "fencing", "vmfence"].iter().any(|word| it.eq_ignore_ascii_case(word)))
 }

@@ -41,6 +41,10 @@ pub(super) enum Message {
     TokenLost {
         silent_ms: Option<u64>,
     },
+    /// The same as a warning. The token may still come.
+    TokenLate {
+        silent_ms: u64,
+    },
     /// A membership of Corosync, with the ids of nodes.
     Ring {
         id: String,
@@ -49,6 +53,8 @@ pub(super) enum Message {
     },
     /// A member has left without saying so.
     Unannounced,
+    /// Corosync was stopped on some member.
+    Announced,
     Member(String),
     /// For whatever reason.
     Gone(String),
@@ -97,6 +103,7 @@ pub(super) enum Message {
         reason: String,
     },
 
+    /// `by`: the program that asked for it, unless the cluster decided it.
     FenceRequested {
         target: String,
         by: Option<String>,
@@ -108,6 +115,7 @@ pub(super) enum Message {
     Fenced {
         target: String,
         executor: String,
+        by: Option<String>,
     },
     FenceFailed {
         target: String,
@@ -195,10 +203,7 @@ impl Message {
 
 /// The text that every log has, and the details that only Pacemaker's own has.
 pub(super) fn split(message: &str) -> (&str, &str) {
-    message
-        .rsplit_once('|')
-        .filter(|it| it.1.contains('='))
-        .map_or((message, ""), |it| (it.0.trim_end(), it.1))
+    message.rsplit_once("| ").map_or((message, ""), |it| (it.0.trim_end(), it.1))
 }
 
 fn milliseconds(text: &str) -> Option<u64> {

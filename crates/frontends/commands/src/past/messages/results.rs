@@ -94,6 +94,25 @@ pub(in crate::past) struct Reported {
 }
 
 impl Reported {
+    /// A controller that is shutting down answers a probe without running it.
+    pub fn was_not_run(&self) -> bool {
+        self.operation.action == "monitor"
+            && matches!(&self.operation.outcome, Outcome::Failed(it) if it.reason == "No executor connection")
+    }
+
+    /// The scheduler's line is news if the failure that it names has the day and time of the line itself.
+    pub fn note_date(&mut self, line: &str) {
+        let is_now = || {
+            let mut words = line.rsplit_once(" at ")?.1.split_whitespace().skip(1);
+            let (day, (head, rest)) = (words.next()?, line.split_once(words.next()?)?);
+            let own = head.rsplit(|it: char| !it.is_ascii_digit()).find(|it| !it.is_empty())?;
+            Some(rest.contains(" at ") && own.trim_start_matches('0') == day)
+        };
+        if self.witness == Witness::Scheduler && is_now() == Some(true) {
+            self.witness = Witness::Dc;
+        }
+    }
+
     pub fn has_failed(&self) -> bool {
         matches!(self.operation.outcome, Outcome::Failed(_))
     }
@@ -202,7 +221,8 @@ fn decode(words: &str, details: &str) -> Failure {
             None => failure(detail(details, "rc").and_then(|it| it.parse().ok()), words),
         },
     };
-    let limit = part("Timed Out after %", words).or(detail(details, "timeout")).and_then(duration);
+    let limit =
+        parts("Timed % after %", words).map(|it| it[1]).or(detail(details, "timeout")).and_then(duration);
     Failure { timeout_ms: limit.or(result.timeout_ms), ..result }
 }
 

@@ -30,6 +30,7 @@ pub(super) fn rows(program: Program) -> impl Iterator<Item = &'static Row> {
 }
 
 const HOST: &[Row] = &[
+    ("Starting *System Boot/Shutdown", |_, _| Some(Booted { within_ms: 0 })),
     ("Linux version ", |_, _| Some(Booted { within_ms: 0 })),
     ("corosync.service: % process exited, code=killed", |_, _| Some(CorosyncDied)),
     ("corosync.service: % process exited, code=dumped", |_, _| Some(CorosyncDied)),
@@ -47,6 +48,10 @@ const COROSYNC: &[Row] = &[
     }),
     ("[TOTEM ] A processor failed", |_, _| Some(TokenLost { silent_ms: None })),
     ("[TOTEM ] A new membership (%) was formed*", |[id, changes, ..], _| Some(ring(id, changes))),
+    ("[TOTEM ] Token has not been received in % ms", |it, _| {
+        Some(TokenLate { silent_ms: milliseconds(it[0])? })
+    }),
+    ("[CFG*] Node % was shut down by sysadmin", |_, _| Some(Announced)),
     ("[TOTEM ] Failed to receive the leave message", |_, _| Some(Unannounced)),
 ];
 
@@ -112,6 +117,9 @@ const OPERATIONS: &[Row] = &[
     ("Operation %: * (node=%, *", |[key, words, node, details, ..], _| {
         results::own(Key::parse(key)?, node, words, details)
     }),
+    ("Operation % (node=%, *) *", |[key, node, details, words, ..], _| {
+        results::own(Key::parse(key)?, node, words, details)
+    }),
     ("LRM operation % (%) Timed Out*", |[key, _, details, ..], _| {
         results::own(Key::parse(key)?, "", "Timed Out", details)
     }),
@@ -171,6 +179,7 @@ const SCHEDULER: &[Row] = &[
 
 const FENCING: &[Row] = &[
     ("Added '%' to *device list", |[name, ..], _| Some(Device(name.into()))),
+    ("Operation '%' [%] for device '%'", |it, _| Some(Device(it[2].into()))),
     ("% can *fence (", |[name, ..], _| Some(Device(name.into()))),
     ("% is *eligible to fence", |[name, ..], _| Some(Device(name.into()))),
     ("Client % wants to fence (%) %", |[client, action, target, ..], _| requested(action, target, client)),
@@ -184,23 +193,26 @@ const FENCING: &[Row] = &[
     ("Operation '%' *for host '%' with device '%' returned: 0", |[action, _, target, device, ..], _| {
         succeeded(action, target, device)
     }),
-    ("Operation '%' targeting % % * for *: *", |[action, target, _, by, _, result], _| {
-        ended(action, target, by, result)
+    ("Operation '%' targeting % % * for *: *", |[action, target, _, node, client, result], _| {
+        ended(action, target, node, client, result)
     }),
-    ("Operation % of % by * for *: *", |[action, target, by, _, result, _], _| {
-        ended(action, target, by, result)
+    ("Operation % of % by * for *: *", |[action, target, node, client, result, _], _| {
+        ended(action, target, node, client, result)
     }),
     ("Peer % was not terminated (%) *: *", |[target, action, _, result, ..], _| {
-        ended(action, target, "", result)
+        ended(action, target, "", "", result)
     }),
-    ("Peer % was terminated (%) by * on behalf", |[target, action, by, ..], _| {
-        ended(action, target, by, "OK")
+    ("Peer % was terminated (%) by * on behalf of %", |[target, action, node, client, ..], _| {
+        ended(action, target, node, client, "OK")
     }),
-    ("Peer % was terminated (%) by * for ", |[target, action, by, ..], _| ended(action, target, by, "OK")),
+    ("Peer % was terminated (%) by * for ", |[target, action, node, ..], _| {
+        ended(action, target, node, "", "OK")
+    }),
     ("We were % just fenced by * for ", |it, _| Some(ToldOfOwnFencing { executor: it[1].into() })),
 ];
 
 const ATTRD: &[Row] = &[
+    ("Sent delete %: node=%, attr=%,", |[_, _, name, ..], _| Some(attribute("", name, None, ""))),
     ("Setting %[%]*: * -> *", |[name, node, _, before, value, _], _| {
         Some(attribute(node, name, Some(before), part("* from ", value).unwrap_or(value)))
     }),
@@ -292,20 +304,28 @@ fn target_of(action: &str, target: &str) -> Option<String> {
         .then(|| target.trim_matches('\'').to_owned())
 }
 
+/// The program in `stonith_admin.812@node1`, unless that is the cluster itself.
+fn requester(client: &str) -> Option<String> {
+    let (program, rest) = client.split_once('.')?;
+    let has_pid = rest.split('.').any(|it| it.starts_with(|first: char| first.is_ascii_digit()));
+    (has_pid && !is_controller(program)).then(|| program.to_owned())
+}
+
 fn requested(action: &str, target: &str, client: &str) -> Option<Message> {
-    let by = client.split('.').next().filter(|it| !is_controller(it)).map(str::to_owned);
-    Some(FenceRequested { target: target_of(action, target)?, by })
+    Some(FenceRequested { target: target_of(action, target)?, by: requester(client) })
 }
 
 fn succeeded(action: &str, target: &str, device: &str) -> Option<Message> {
     Some(DeviceSucceeded { target: target_of(action, target)?, device: device.into() })
 }
 
-fn ended(action: &str, target: &str, executor: &str, result: &str) -> Option<Message> {
+fn ended(action: &str, target: &str, executor: &str, client: &str, result: &str) -> Option<Message> {
     let target = target_of(action, target)?;
     match part("* (ref=", result).unwrap_or(result) {
         "Result arrived too late" => None,
-        ok if ok.starts_with("OK") => Some(Fenced { target, executor: executor.into() }),
+        ok if ok.starts_with("OK") => {
+            Some(Fenced { target, executor: executor.into(), by: requester(client) })
+        }
         reason => Some(FenceFailed { target, reason: reason.into() }),
     }
 }

@@ -4,10 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use view::incidents::record::Gap;
 
-use super::entry::{Entry, between};
+use super::entry::{Entry, between, near};
 use super::runs::{Run, Runs};
 use super::sides::{AT_ONCE, Sides};
+use super::token::{CONSENSUS, silent_since};
 use crate::past::messages::Message;
+
+/// A start that ends so many milliseconds after the record of a DC was dispatched by another.
+const STRAGGLER: u64 = 60_000;
 
 type Period = (u64, u64);
 
@@ -50,7 +54,7 @@ impl Source<'_> {
         let mut terms: Vec<Period> = Vec::new();
         // by node and run: its current term, and the last time at which another node was DC
         let mut states: BTreeMap<(&str, u64), (Option<usize>, Option<u64>)> = BTreeMap::new();
-        for entry in self.entries.iter().filter(|it| it.is_logged) {
+        for (position, entry) in self.entries.iter().enumerate().filter(|it| it.1.is_logged) {
             let (node, now) = (&*entry.host, entry.time_ms);
             let Some((run, span)) = self.runs.at(node, now).zip(self.runs.span(node)) else { continue };
             let (term, followed) = states.entry((node, run.first_ms)).or_default();
@@ -69,12 +73,21 @@ impl Source<'_> {
                 let is_from_start =
                     followed.is_none() && (run.has_start || entry.message != Message::Elected);
                 let from_ms =
-                    if is_from_start { run.first_ms.max(*span.start()) } else { now.saturating_sub(AT_ONCE) };
+                    if is_from_start { run.first_ms.max(*span.start()) } else { self.vacant_since(position) };
                 *term = Some(terms.len());
                 terms.push((from_ms, run.last_ms));
             }
         }
         terms
+    }
+
+    /// The DC before an election could do nothing since the token stopped, unless it is on a side with quorum.
+    fn vacant_since(&self, election: usize) -> u64 {
+        let has_quorum = near(self.entries, election, AT_ONCE, AT_ONCE)
+            .iter()
+            .all(|it| it.message != Message::Quorum(false));
+        let silent = silent_since(near(self.entries, election, CONSENSUS, 0)).filter(|_| has_quorum);
+        silent.unwrap_or(self.entries[election].time_ms.saturating_sub(AT_ONCE))
     }
 
     /// Without logs, inputs cover the time up to the next one that follows from them.
@@ -95,7 +108,7 @@ impl Source<'_> {
             Message::Follows => entry.time_ms + AT_ONCE < to_ms || is_last,
             Message::Election => !is_after_dc && from_ms + AT_ONCE < entry.time_ms,
             Message::Result(it) if entry.is_logged && is_after_dc && !is_last => {
-                it.operation.action == "start" && from_ms + 30 * AT_ONCE < entry.time_ms
+                it.operation.action == "start" && from_ms + STRAGGLER < entry.time_ms
             }
             Message::Result(it) => {
                 entry.time_ms > from_ms + AT_ONCE && it.operation.action != "monitor"

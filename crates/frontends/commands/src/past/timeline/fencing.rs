@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use view::incidents::record::{Fact, What};
 
 use super::entry::{Entry, Placed, near};
-use super::runs::Runs;
+use super::runs::{Run, Runs};
 use super::sides::AT_ONCE;
+use super::token::{CONSENSUS, silent_since};
 use crate::past::messages::Message;
 
 /// A confirmation waits for the next membership, for at most so many milliseconds.
@@ -19,6 +20,7 @@ const ECHO: u64 = 5000;
 #[derive(Default)]
 struct Attempt<'e> {
     requested_ms: Option<u64>,
+    lost_ms: Option<u64>,
     /// The position of the last device's success, and its name.
     device: Option<(usize, &'e str)>,
     /// The time and the success of the previous result.
@@ -52,7 +54,12 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs) -> Vec<Placed> {
             {
                 continue;
             }
-            Message::Fenced { target, executor } => (&**target, Ok(executor)),
+            Message::Gone(node) => {
+                let attempt = attempts.entry(node).or_default();
+                attempt.lost_ms = attempt.lost_ms.filter(|it| it + CONSENSUS >= now).or(Some(now));
+                continue;
+            }
+            Message::Fenced { target, executor, .. } => (&**target, Ok(executor)),
             Message::ToldOfOwnFencing { executor } => (&*entry.host, Ok(executor)),
             Message::FenceFailed { target, reason } => (&**target, Err(reason)),
             _ => continue,
@@ -62,12 +69,25 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs) -> Vec<Placed> {
             attempt.device = None;
             continue;
         }
-        facts.push(match result {
+        let (at, fact) = match result {
             Ok(executor) => attempt.success(entries, position, runs, target, executor),
             Err(reason) => {
                 (position, entry.fact(What::FenceFailed { target: target.into(), reason: reason.clone() }))
             }
-        });
+        };
+        // only the requester's node logs the request
+        if let Message::Fenced { by: by @ Some(_), .. } = &entry.message
+            && attempt.requested_ms.is_none()
+        {
+            facts.push((
+                at,
+                Fact::at(
+                    fact.time_ms,
+                    What::FenceRequested { target: target.into(), by: by.clone(), reason: String::new() },
+                ),
+            ));
+        }
+        facts.push((at, fact));
         *attempt = Attempt { previous: Some((now, result.is_ok())), ..Attempt::default() };
     }
     // the log ends before the confirmation
@@ -85,6 +105,19 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs) -> Vec<Placed> {
 }
 
 impl Attempt<'_> {
+    /// The fencing of a member is confirmed just after the loss that it causes.
+    fn caused_loss(&self, entries: &[Entry], confirmed: usize, target: &str) -> Option<usize> {
+        let Entry { time_ms, message, .. } = &entries[confirmed];
+        // DLM and others ask for it after a loss
+        let is_by_hand = matches!(message, Message::Fenced { by: Some(by), .. } if by == "stonith_admin");
+        let has_rejoined = self.lost_ms.is_some_and(|it| it + ECHO < *time_ms && *time_ms <= it + CONSENSUS);
+        let before = near(&entries[..=confirmed], confirmed, AT_ONCE / 2, 0);
+        let first = before.iter().position(
+            |it| matches!(&it.message, Message::Gone(it) | Message::PeerGone(it) if it == target),
+        )?;
+        (is_by_hand || has_rejoined).then_some(confirmed + 1 - before.len() + first)
+    }
+
     fn success(
         &self,
         entries: &[Entry],
@@ -97,7 +130,10 @@ impl Attempt<'_> {
         let is_recent = |time_ms: &u64| time_ms + CONFIRMATION >= now;
         let (requested_ms, device) =
             (self.requested_ms.filter(is_recent), self.device.filter(|it| is_recent(&entries[it.0].time_ms)));
-        let position = device.map_or(confirmed, |it| it.0);
+        let position = device
+            .map(|it| it.0)
+            .or_else(|| self.caused_loss(entries, confirmed, target))
+            .unwrap_or(confirmed);
         let what = What::Fenced {
             target: target.into(),
             device: device.map_or("", |it| it.1).into(),
@@ -105,7 +141,7 @@ impl Attempt<'_> {
         };
         let fact = entries[position].fact(what);
         // the target may be back before the result is known; it then outlives that
-        let is_back = |run: &&super::runs::Run| {
+        let is_back = |run: &&Run| {
             is_recent(&run.first_ms) && requested_ms.map_or(run.last_ms >= now, |it| it < run.first_ms)
         };
         let ended = runs
@@ -122,7 +158,7 @@ impl Attempt<'_> {
             );
         }
         // without the request, only a lost token shows that it was off before
-        let silent = || super::members::silent_since(near(entries, position, super::members::CONSENSUS, 0));
+        let silent = || silent_since(near(entries, position, CONSENSUS, 0));
         (
             position,
             Fact { earliest_ms: requested_ms.or_else(silent).unwrap_or(now).min(fact.earliest_ms), ..fact },

@@ -1,16 +1,14 @@
 //! Starts, joins, shutdowns and losses, each once, although every daemon of every node logs them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use view::incidents::record::{Loss, Start, What};
 
 use super::entry::{Entry, Placed, between, near};
 use super::runs::{Run, Runs};
 use super::sides::{AT_ONCE, Sides};
+use super::token::{CONSENSUS, last_token, silent_since, token_losses};
 use crate::past::messages::Message;
-
-/// Corosync forms a new membership at most so many milliseconds after it has lost the token.
-pub(super) const CONSENSUS: u64 = 120_000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
@@ -28,6 +26,8 @@ struct Members<'e> {
     states: BTreeMap<String, (State, u64)>,
     /// The beginning of each node's last run that has been reported.
     started: BTreeMap<&'e str, u64>,
+    /// Those that have not joined since.
+    starting: BTreeSet<&'e str>,
     facts: Vec<Placed>,
 }
 
@@ -43,6 +43,7 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs, sides: &Sides, fencing: &[Pl
         position: 0,
         states: BTreeMap::new(),
         started: BTreeMap::new(),
+        starting: BTreeSet::new(),
         facts: Vec::new(),
     };
     for (position, entry) in entries.iter().enumerate() {
@@ -53,32 +54,14 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs, sides: &Sides, fencing: &[Pl
     members.facts
 }
 
-/// The losses of the token that have led to the last of these entries, newest first.
-fn token_losses(before: &[Entry]) -> impl Iterator<Item = &Entry> {
-    let now = before.last().map_or(0, |it| it.time_ms);
-    let is_earlier_ring = move |it: &Entry| {
-        matches!(it.message, Message::Ring { .. } | Message::Gone(_)) && it.time_ms + AT_ONCE < now
-    };
-    before
-        .iter()
-        .rev()
-        .take_while(move |it| !is_earlier_ring(it))
-        .filter(|it| matches!(it.message, Message::TokenLost { .. }))
-}
-
-fn last_token(entry: &Entry) -> Option<u64> {
-    let Message::TokenLost { silent_ms } = entry.message else { return None };
-    entry.time_ms.checked_sub(silent_ms?)
-}
-
-/// When all members were last known to answer.
-pub(super) fn silent_since(before: &[Entry]) -> Option<u64> {
-    token_losses(before).filter_map(last_token).min()
-}
-
 impl<'e> Members<'e> {
     fn read(&mut self, entry: &'e Entry) {
         let (host, node) = (&*entry.host, entry.node());
+        let is_working =
+            entry.is_logged && (entry.message.is_of_dc() || matches!(entry.message, Message::Result(_)));
+        if is_working && self.starting.contains(host) {
+            self.join(host);
+        }
         match &entry.message {
             Message::Booted { .. } | Message::CorosyncStarted | Message::Started => self.start(entry),
             Message::Stopped => self.leave(host),
@@ -86,7 +69,7 @@ impl<'e> Members<'e> {
             Message::ControllerDied => self.lose(host, Loss::DaemonEnded),
             Message::ToldOfOwnFencing { .. } => {
                 self.set(host, State::Out);
-                let text = format!("{host} was told of its own fencing, and left the cluster again");
+                let text = format!("{host} was told of its own fencing, and left the cluster");
                 self.push(What::Note { subject: Some(host.into()), text, is_failure: true });
             }
             // a starting node sees itself long before the others do
@@ -128,6 +111,7 @@ impl<'e> Members<'e> {
     }
 
     fn set(&mut self, node: &str, state: State) {
+        self.starting.remove(node);
         self.states.insert(node.to_owned(), (state, self.now()));
     }
 
@@ -153,11 +137,18 @@ impl<'e> Members<'e> {
             // it answered until another node lost the token
             let mut silence = between(self.entries, it.last_ms, run.first_ms).iter().filter(|_| has_crashed);
             let first = silence.find(|it| {
-                matches!(it.message, Message::TokenLost { .. } | Message::Gone(_) | Message::CorosyncStarted)
+                matches!(
+                    it.message,
+                    Message::TokenLost { .. }
+                        | Message::Gone(_)
+                        | Message::TokenLate { .. }
+                        | Message::CorosyncStarted
+                )
             });
             first.and_then(last_token).unwrap_or(0).max(it.last_ms)
         });
         self.set(node, State::Out);
+        self.starting.insert(node);
         self.push(What::Started(Start {
             node: node.into(),
             has_rebooted: run.has_booted.then_some(true),
@@ -178,7 +169,11 @@ impl<'e> Members<'e> {
         match self.state(node) {
             None if is_new => self.set(node, State::Member),
             None | Some(State::Out) => self.join(node),
-            Some(State::Leaving) if is_new => self.set(node, State::Member),
+            // it has restarted unseen
+            Some(State::Leaving) if is_new && !self.runs.covers(node, self.now()) => {
+                self.leave(node);
+                self.join(node);
+            }
             Some(_) => {}
         }
     }
@@ -215,10 +210,12 @@ impl<'e> Members<'e> {
         if self.state(node) == Some(State::Out) {
             return;
         }
-        let is_announced = self
-            .around(AT_ONCE, AT_ONCE)
-            .iter()
-            .any(|it| matches!(&it.message, Message::Leaving(it) if it == node));
+        let is_announced = self.around(AT_ONCE, AT_ONCE).iter().any(|it| match &it.message {
+            Message::Leaving(leaving) => leaving == node,
+            // a lost node's daemons vanish with it, and those of a leaving one before it
+            Message::PeerGone(gone) => gone == node && it.time_ms + AT_ONCE / 2 < self.now(),
+            other => *other == Message::Announced,
+        });
         match (is_announced || self.state(node) == Some(State::Leaving))
             && !self.is_unannounced()
             && !self.is_unclean(node)

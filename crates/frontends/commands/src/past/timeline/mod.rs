@@ -17,6 +17,7 @@ mod skew;
 mod snapshots;
 #[cfg(test)]
 mod tests;
+mod token;
 
 use std::collections::BTreeSet;
 
@@ -30,6 +31,9 @@ use super::evidence::Evidence;
 use super::inputs::{self, Digest};
 use super::report::{self, Report};
 use super::{Past, learn};
+
+/// So many lines of evidence are shown of a source that has nothing else.
+const MAX_ORPHANS: usize = 5;
 
 /// `last`: the newest CIB, with its time. `is_live`: it is from a running cluster.
 pub(super) fn reconstruct(report: &Report, last: Option<(&Document, i64)>, is_live: bool) -> Past {
@@ -71,6 +75,12 @@ pub(super) fn reconstruct(report: &Report, last: Option<(&Document, i64)>, is_li
         |host, stamp| (hosts.node(host).to_owned(), hosts.time_ms(host, stamp)),
         &mut unknown,
     );
+    let orphans = quotes.iter().take(if facts.is_empty() { MAX_ORPHANS } else { 0 });
+    unknown.extend(
+        orphans.map(|it| {
+            format!("what followed {}: {}", it.place().unwrap_or_default(), mask.text(&it.words()))
+        }),
+    );
     let mut past = Past::of_record(Record { facts, gaps, quotes }, context);
     past.unknown.extend(unknown);
     past.inputs = digest.snapshots.into_iter().filter_map(|it| it.input).collect();
@@ -100,7 +110,9 @@ fn nodes(entries: &[Entry], digest: &Digest, runs: &Runs) -> BTreeSet<String> {
     if let Some(last) = digest.snapshots.last() {
         return last.nodes.iter().filter(|it| !it.1.is_remote).map(|it| it.0.clone()).collect();
     }
-    let named = BTreeSet::from_iter(entries.iter().filter_map(|it| it.message.node()).chain(runs.nodes()));
+    let named = BTreeSet::from_iter(
+        entries.iter().filter_map(|it| it.message.node()).chain(runs.nodes().filter(|it| !it.is_empty())),
+    );
     named.into_iter().take(logs::MAX_HOSTS).map(str::to_owned).collect()
 }
 

@@ -75,9 +75,11 @@ pub(super) fn facts(entries: &[Entry], mask: &Mask, unknown: &mut Vec<String>) -
             it.resource, it.node, it.action
         ))
     }));
-    Vec::from_iter(all.done.into_iter().map(|Done { position, earliest_ms, result }| {
-        (position, Fact { earliest_ms, ..entries[position].fact(What::Operation(result.operation)) })
-    }))
+    Vec::from_iter(all.done.into_iter().filter(|it| !it.result.was_not_run()).map(
+        |Done { position, earliest_ms, result }| {
+            (position, Fact { earliest_ms, ..entries[position].fact(What::Operation(result.operation)) })
+        },
+    ))
 }
 
 fn subject(it: &Reported) -> Subject {
@@ -229,7 +231,11 @@ impl<'e> Operations<'e> {
         let (now, operation) = (self.entries[position].time_ms, &result.operation);
         let reacts = |it: &Change| match it.verb {
             Verb::Recover => it.resource == operation.resource,
-            Verb::Fence => operation.action == "stop",
+            Verb::Fence => {
+                operation.action == "stop"
+                    || it.reason.strip_suffix(" failed there").map(cib::base_name)
+                        == Some(&*operation.resource)
+            }
             _ => false,
         };
         let is_new = || {
@@ -247,8 +253,11 @@ impl<'e> Operations<'e> {
                     .is_some_and(|it| it.range(now.saturating_sub(ECHO)..=now + AT_ONCE).next().is_some())
             })
         };
-        let recent = self.similar(result, now.saturating_sub(ECHO), now + AT_ONCE).next();
+        let recent = self.similar(result, now.saturating_sub(ECHO), now + AT_ONCE / 2).next();
         if let Some(known) = recent {
+            // in the same second, the DC's lines come before the node's own
+            let done = &mut self.done[known];
+            (done.position, done.earliest_ms) = (done.position.min(position), done.earliest_ms.min(now));
             complete(&mut self.done[known].result, result);
         } else if !self.has_failed(result, now) && !is_explained() && is_new() {
             self.insert(Done { position, earliest_ms: now, result: result.clone() });

@@ -47,6 +47,8 @@ impl Run {
 
     fn is_ended_by(&self, layer: Layer, entry: &Entry) -> bool {
         match entry.message {
+            // several lines show one boot
+            Message::Booted { .. } if self.has_booted && self.layer.0 == Layer::Host => false,
             Message::Booted { within_ms } => {
                 !self.has_start || self.first_ms + within_ms.max(DISORDER) <= entry.time_ms
             }
@@ -136,6 +138,8 @@ fn layer(message: &Message) -> (Layer, bool) {
         | Paused { .. }
         | TokenLost { .. }
         | Ring { .. }
+        | TokenLate { .. }
+        | Announced
         | Unannounced => Layer::Corosync,
         _ => Layer::Pacemaker,
     };

@@ -47,7 +47,7 @@ fn shared(message: &Message) -> Option<String> {
             Some(format!("{node} {name} {before} {value}"))
         }
         Message::Committed { version, program, origin } => Some(format!("{version:?} {program} {origin}")),
-        Message::Fenced { target, executor } => Some(format!("fenced {target} {executor}")),
+        Message::Fenced { target, executor, .. } => Some(format!("fenced {target} {executor}")),
         Message::Gone(node) => Some(format!("gone {node}")),
         _ => None,
     }

@@ -195,7 +195,7 @@ fn fencing(before: &Moment<'_>, now: &Moment<'_>, results: &[Entry]) -> Vec<Entr
         });
         let state = now.snapshot.nodes.get(target)?;
         let is_fenced = !state.is_unclean && now.snapshot.dc != target && (takeover.is_some() || !state.is_online);
-        let message = Message::Fenced { target: target.into(), executor: String::new() };
+        let message = Message::Fenced { target: target.into(), executor: String::new(), by: None };
         is_fenced.then(|| Entry { time_ms: takeover.map_or(now.time_ms, |it| it.time_ms), ..before.entry(message) })
     }))
 }

@@ -38,7 +38,7 @@ struct Writer {
     last: Stamp,
     before_silence: Option<Stamp>,
     last_of_pacemaker: Option<Stamp>,
-    last_of_corosync: Option<Stamp>,
+    last_of_others: Option<Stamp>,
     last_join_ms: u64,
 }
 
@@ -74,7 +74,10 @@ impl Collector {
         let is_readable = line.message.len() <= MAX_LINE && line.level != Some(Level::Debug);
         let message = program.filter(|_| is_readable).and_then(|it| Message::read(it, line.message));
         writer.note(line, program, message.as_ref(), &mut self.kept);
-        let Some(message) = message else { return false };
+        let Some(mut message) = message else { return false };
+        if let Message::Result(it) = &mut message {
+            it.note_date(line.text);
+        }
         self.hints.read(&message, line.message);
         if !writer.is_sync(line, &message) && !matches!(message, Message::Notified(_) | Message::Device(_)) {
             let text = Vec::from_iter(messages::split(line.message).0.split_whitespace());
@@ -107,7 +110,7 @@ impl Writer {
             last: line.stamp,
             before_silence: None,
             last_of_pacemaker: None,
-            last_of_corosync: None,
+            last_of_others: None,
             last_join_ms: 0,
         }
     }
@@ -137,7 +140,10 @@ impl Writer {
             _ => {}
         }
         match program {
-            Some(Program::Corosync) => self.last_of_corosync = Some(line.stamp),
+            Some(Program::Corosync) => self.last_of_others = Some(line.stamp),
+            Some(Program::Pacemakerd) if line.level >= Some(Level::Error) => {
+                self.last_of_others = Some(line.stamp)
+            }
             // it writes some lines before it announces its start
             Some(Program::Pacemakerd | Program::Pacemaker) => {}
             Some(it) if it.is_pacemaker() => {
@@ -150,9 +156,9 @@ impl Writer {
     }
 
     fn end_run(&mut self, kept: &mut Newest<Logged>) {
-        let (pacemaker, corosync) = (self.last_of_pacemaker.take(), self.last_of_corosync.take());
+        let (pacemaker, others) = (self.last_of_pacemaker.take(), self.last_of_others.take());
         self.keep(pacemaker, Message::PacemakerAlive, kept);
-        self.keep(corosync, Message::HostAlive, kept);
+        self.keep(others, Message::HostAlive, kept);
     }
 
     fn keep(&self, stamp: Option<Stamp>, message: Message, kept: &mut Newest<Logged>) {

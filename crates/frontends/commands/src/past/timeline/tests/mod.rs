@@ -161,3 +161,29 @@ fn evidence_has_its_place_and_no_secret() {
         incident.evidence
     );
 }
+
+#[test]
+fn a_node_that_was_shut_down_is_not_lost() {
+    let stopped = "00:00 a corosync [CFG   ] Node 2 was shut down by sysadmin";
+    let gone = "00:00 a crmd Node b state is now lost";
+    assert_eq!((causes(&past(&[stopped, gone])).len(), causes(&past(&[gone])).len()), (0, 1));
+}
+
+#[test]
+fn a_fencing_by_hand_is_the_cause_of_the_loss_that_precedes_its_confirmation() {
+    let lines = "
+        00:00 a crmd Node b state is now lost
+        00:00 a stonith-ng Operation reboot of b by c for stonith_admin.19@c.1f: OK";
+    assert_eq!(causes(&past(&[lines])), ["fencing of b was requested by stonith_admin"]);
+}
+
+#[test]
+fn a_failure_that_the_scheduler_recalls_counts_only_at_its_own_date() {
+    let count = |day| {
+        let line = format!(
+            "00:07 a pengine Unexpected result (error) was recorded for start of web on b at Mar  {day} 10:00:07 2024"
+        );
+        causes(&past(&[&line])).len()
+    };
+    assert_eq!([count(4), count(5)], [0, 1]);
+}
