@@ -1,10 +1,15 @@
 //! What a cluster has done, as events: Systole's own, or reconstructed from Pacemaker's scheduler inputs and logs.
 
+mod evidence;
 mod explain;
 mod inputs;
-mod lines;
 pub mod log;
+mod messages;
+mod names;
+mod newest;
+mod pattern;
 pub mod report;
+mod stored;
 #[cfg(test)]
 mod tests;
 mod timeline;
@@ -22,6 +27,7 @@ use xml::Document;
 
 pub use self::explain::{explain, explain_down};
 use self::report::{Input, Report};
+pub use self::stored::{records, stored_events};
 use crate::clock;
 
 #[derive(Default)]
@@ -33,8 +39,8 @@ pub struct Past {
     /// What the source does not show.
     pub unknown: Vec<String>,
     inputs: Vec<Input>,
-    /// Keeps the files of the inputs.
-    _report: Option<Report>,
+    /// The files that were read.
+    pub sources: Vec<report::Summary>,
 }
 
 impl Past {
@@ -65,23 +71,24 @@ impl Past {
         let mut past = match own.last().map(|it| it.time_ms) {
             Some(last) => {
                 let end_ms = cib.map_or(last, |(_, time)| last.max(time.unsigned_abs() * 1000));
-                Past { inputs: report.inputs().to_vec(), ..Past::of_events(own, cib.map(|it| it.0), end_ms) }
+                let mut past = Past {
+                    inputs: report.inputs().to_vec(),
+                    ..Past::of_events(own, cib.map(|it| it.0), end_ms)
+                };
+                evidence::add(&mut past, &report);
+                past
             }
-            None => timeline::reconstruct(&report, cib),
+            None => timeline::reconstruct(&report, cib, live.is_some()),
         };
-        for path in report.files(|name| name == "report.summary") {
-            log::for_each_line(path, |line| {
-                past.unknown.extend(
-                    line.strip_prefix("Note: no data from node ").map(|it| format!("the record of {it}")),
-                )
-            });
-        }
-        Past { _report: Some(report), ..past }
+        past.sources = report.summaries();
+        past.unknown.extend(report.doubts());
+        past
     }
 
-    /// From the files of this host, and the CIB of the Pacemaker that runs here.
-    pub fn beside_pacemaker(cib: &Document) -> Past {
-        let mut past = Past::of_report(Report::of_host(&crate::pacemaker::records()), Some(cib));
+    /// From the files and the journal of this host, and the CIB of the Pacemaker that runs here.
+    pub fn beside_pacemaker(cib: &Document, since_ms: Option<u64>) -> Past {
+        let mut past =
+            Past::of_report(Report::of_host(&crate::pacemaker::records()).with_journal(since_ms), Some(cib));
         past.unknown
             .push("what only other nodes have recorded. A report of crm_report has all nodes".to_owned());
         past
@@ -109,23 +116,11 @@ pub fn learn(context: &mut Context, document: &Document) {
     explain_down(context, &cib, clock::now().into());
 }
 
-/// The events in a daemon's state directory, oldest first. Damaged lines are skipped.
-pub fn stored_events(state: &std::path::Path) -> Vec<Event> {
-    let mut events: Vec<Event> = Vec::new();
-    for name in ["events.1.jsonl", "events.jsonl"] {
-        log::for_each_line(&state.join(name), |line| events.extend(serde_json::from_str(line).ok()));
-    }
-    events.sort_by_key(|it| it.time_ms);
-    events
-}
-
 /// The events of all nodes, oldest first. Most occur once for each node.
 pub fn own_events(report: &Report) -> Vec<Event> {
-    let states = report.files(|name| name == "events.jsonl").filter_map(|it| it.parent());
-    let mut events = Vec::from_iter(states.flat_map(stored_events));
-    let changes = report
-        .files(|name| name == "changes.json")
-        .filter_map(|it| serde_json::from_str(&crate::text_file::read(it).ok()?).ok());
+    let mut events = Vec::from_iter(records(report).into_iter().flatten());
+    let changes =
+        report.files(report::Kind::Changes).filter_map(|it| serde_json::from_slice(&it.bytes().ok()?).ok());
     let changes: BTreeMap<String, Vec<String>> = changes.flat_map(|it: BTreeMap<_, _>| it).collect();
     for event in &mut events {
         let Data::Configured(change) = Data::of(event) else { continue };
