@@ -50,7 +50,8 @@ impl EventLogs {
         let events = records.iter().filter_map(|it| self.stored.get(it)).flatten().cloned().collect();
         let mut past = Past::of_events(events, Some(&document(node)), now);
         past.context.detection_ms = Some(DETECTION);
-        json!({ "unknown": past.unknown, "incidents": past.incidents(&(since..=now)) })
+        let gaps = Vec::from_iter(past.record.gaps.iter().filter(|it| !it.is_cluster_down));
+        json!({ "gaps": gaps, "incidents": past.incidents(&(since..=now)) })
     }
 }
 

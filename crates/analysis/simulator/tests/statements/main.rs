@@ -49,10 +49,19 @@ fn grade(scenario: &str, truth: Truth, falsify: fn(&mut Value)) -> Vec<Grades> {
             grader.status(name, time, &status);
             before.insert(name.clone(), status);
             if let Some(since) = since.filter(|_| is_repaired) {
-                let mut incidents = logs.incidents(&answers::members(node), node, since, time);
-
-                falsify(&mut incidents);
-                grader.incidents(name, &incidents);
+                let answer = |records: Vec<String>| {
+                    let mut incidents = logs.incidents(&records, node, since, time);
+                    falsify(&mut incidents);
+                    incidents
+                };
+                // all members read the same records
+                let members = answers::members(node);
+                if members.first() == Some(name) {
+                    grader.incidents(name, &answer(members));
+                }
+                if name == "node1" {
+                    grader.incidents_of_one_node("node1 alone", &answer(vec![name.clone()]));
+                }
             }
         }
         steps.last_mut().into_iter().for_each(|it| it.add(grader.grades.clone()));
@@ -101,6 +110,11 @@ fn statements_are_true_or_known_to_be_wrong() {
         return fs::write(KNOWN, header + &lines).unwrap();
     }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
+    let (unknown, all) = (total.unexplained, total.outages);
+    assert!(
+        10 * unknown <= all || chosen.is_some_and(|it| it.start() == it.end()),
+        "{unknown} of {all} outages have no cause"
+    );
 }
 
 /// The checks that fail after these events on three nodes.

@@ -10,9 +10,15 @@ const LONG_INTERVAL: u64 = 20_000;
 /// An agent's exit codes for invalid parameters, missing permissions, a missing program and a wrong configuration.
 const SETUP_ERRORS: [i32; 4] = [2, 4, 5, 6];
 
-pub(super) fn of_failure(operation: &Operation, failure: &Failure, context: &Context) -> Vec<String> {
+/// `is_first`: the resource had not failed before. A broken one can hang for any time.
+pub(super) fn of_failure(
+    operation: &Operation,
+    failure: &Failure,
+    is_first: bool,
+    context: &Context,
+) -> Vec<String> {
     let Operation { resource: id, node, action, .. } = operation;
-    let timeout = failure.timeout_ms.filter(|_| failure.has_timed_out).map(|limit| {
+    let timeout = failure.timeout_ms.filter(|_| failure.has_timed_out && is_first).map(|limit| {
         format!("If {id} was only slow, give its {action} a timeout of more than {}", duration(limit))
     });
     let setup = failure.exit_code.filter(|it| SETUP_ERRORS.contains(it)).map(|_| {

@@ -25,6 +25,8 @@ struct Translator<'a, 'e> {
     leaving: BTreeSet<&'e str>,
     /// The nodes that the cluster has lost.
     absent: BTreeSet<String>,
+    /// Those whose failover has been summed up.
+    summarized: BTreeSet<&'e str>,
     /// By node and name: the last value, and when it was set.
     attributes: BTreeMap<(&'e str, &'e str), (&'e str, u64)>,
     /// The files of scheduler inputs, by the number of the transition and the time.
@@ -43,6 +45,7 @@ pub(super) fn translate<'e>(runs: &Runs<'e>, events: &[Witnessed<'_, 'e>], conte
         now: 0,
         leaving: BTreeSet::new(),
         absent: BTreeSet::new(),
+        summarized: BTreeSet::new(),
         attributes: BTreeMap::new(),
         inputs: inputs.collect(),
     };
@@ -149,7 +152,10 @@ impl<'e> Translator<'_, 'e> {
                 self.add(What::SecondCopy { resource: (*resource).to_owned(), nodes: owned(nodes) })
             }
             Data::Interlock { resource, is_refused: true, .. } => self.note(resource, &event.message, true),
-            Data::FailoverSummary { node } => self.note(node, &event.message, false),
+            // each member measures it by itself
+            Data::FailoverSummary { node } if self.summarized.insert(node) => {
+                self.note(node, &event.message, false)
+            }
             Data::Other | Data::FenceDone(_) if event.severity == Severity::Error => {
                 self.note("", &event.message, true)
             }
@@ -174,6 +180,7 @@ impl<'e> Translator<'_, 'e> {
         }
         for end in &view.lost {
             self.absent.insert(end.node.clone());
+            self.summarized.remove(&*end.node);
             self.add(self.runs.departure(it.run, self.now, end, self.leaving.contains(&*end.node)));
         }
         for node in if it.was_outside || was_absent { &view.members } else { &view.came } {

@@ -108,9 +108,13 @@ impl Runs<'_> {
                 && at.abs_diff(time) <= MUTUAL
                 && view.lost.iter().any(|it| it.node == witness.node && has_vanished(it))
         };
-        if run.into_iter().chain(next.filter(|it| !it.has_start)).any(|it| {
-            it.views_in(time.saturating_sub(MUTUAL), time.saturating_add(MUTUAL)).iter().any(has_lost_witness)
-        }) {
+        if has_vanished(end)
+            && run.into_iter().chain(next.filter(|it| !it.has_start)).any(|it| {
+                it.views_in(time.saturating_sub(MUTUAL), time.saturating_add(MUTUAL))
+                    .iter()
+                    .any(has_lost_witness)
+            })
+        {
             return Some(Loss::CutOff);
         }
         let last_sign = run.map(|it| it.until).max(start.and_then(|it| it.last_alive_ms));

@@ -104,10 +104,10 @@ impl<'r> Reader<'r> {
             );
         recovery.into_iter().for_each(|index| self.step(index, &text, true));
         let index = recovery.unwrap_or_else(|| self.begin(Kind::Failure, &text, [id], Some(node)));
-        self.causes[index].resources.insert(id.to_owned());
+        let is_first = self.causes[index].resources.insert(id.to_owned()) || recovery.is_none();
         self.affect(index, id);
         self.decided.remove(id);
-        self.advise(index, advice::of_failure(it, failure, self.context));
+        self.advise(index, advice::of_failure(it, failure, is_first, self.context));
         if it.action == "stop" {
             self.node(node).failed_stop = Some((id, index));
         }
