@@ -185,6 +185,8 @@ impl<'r> Copies<'r> {
             end.incident = end.incident.filter(|_| gap.is_cluster_down || !is_long);
             end.last_seen = Some(end.last_seen.map_or(hidden, |it| it.min(hidden)));
         }
+        // a clock may have been set back
+        end.last_seen = end.last_seen.map(|it| it.min(end.down.unwrap_or(end.noticed)));
         let interval = self.context.services.get(id).and_then(|it| it.interval_ms).unwrap_or(0);
         let checked = |seen: u64| {
             end.last_checked.unwrap_or_else(|| self.monitoring.last_check(id, node, seen, interval)).min(seen)

@@ -268,3 +268,38 @@ fn the_records_of_nodes_with_different_clocks_count_once() {
     };
     assert_eq!(summary(&(of_node("node1", 0) + &of_node("node2", 80_000))), summary(&of_node("node1", 0)));
 }
+
+#[test]
+fn no_sequence_of_events_gives_a_panic_or_an_inverted_range() {
+    const LINES: [&str; 14] = [
+        "start web N executed=#",
+        "stop web N executed=#",
+        "promote db N",
+        "monitor web N failed=true interval=# executed=#",
+        "monitor db N failed=true interval=1 detected_after=#",
+        "monitor web N exit_code=7",
+        "view members=N came=N",
+        "view lost=N quorate=false",
+        "started previous=abrupt rebooted=true started_ms=# last_alive_ms=#",
+        "fence_started target=N",
+        "fence_done target=N",
+        "notice topic=silence nodes=N silent_ms=#",
+        "shutdown_requested node=N",
+        "settled",
+    ];
+    let mut state = 1_u64;
+    let mut below = |limit: u64| {
+        state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+        (state >> 33) % limit
+    };
+    for _ in 0..500 {
+        let journal = String::from_iter((0..25).map(|_| {
+            let [time, number] = [(); 2].map(|()| if below(20) == 0 { u64::MAX } else { below(50) * 2000 });
+            let line = LINES[below(14) as usize].replace('N', &format!("node{}", below(3)));
+            format!("{time}@node{} {}\n", below(3), line.replace('#', &number.to_string()))
+        }));
+        for it in incidents(&record(&journal), &context()).iter().flat_map(|it| &it.outages) {
+            assert!(it.at_most_ms.is_none_or(|most| it.at_least_ms <= most), "{it:?}\n{journal}");
+        }
+    }
+}
