@@ -23,6 +23,8 @@ pub(super) struct Cause {
     pub last_ms: u64,
     /// The cluster has made a decision since.
     pub is_considered: bool,
+    /// The cluster has been idle since.
+    pub has_settled: bool,
     /// Its node is a member again.
     pub is_repaired: bool,
     /// What its title says about its nodes.

@@ -92,6 +92,22 @@ fn a_request_without_effect_is_not_the_cause_of_a_later_change() {
 }
 
 #[test]
+fn a_join_explains_a_move_only_until_there_is_newer_news() {
+    let after = |news: &str| {
+        summary(&format!(
+            r#"1000 view came=node2
+            2000 settled
+            {news}
+            9000 planned changes={{"verb":"move","resource":"web","from":"node1","to":"node2"}}
+            9000 stop web node1
+            9500 start web node2"#
+        ))
+    };
+    assert_eq!(after(""), ["node2 joined; web down for 0.5 s"]);
+    assert_eq!(after("8000 requested"), ["requested; web down for 0.5 s"]);
+}
+
+#[test]
 fn each_loss_of_a_node_is_an_incident_that_lasts_until_its_last_step() {
     let journal = "1000 view lost=node2\n7000 view came=node2\n9000 view lost=node2";
     assert_eq!(summary(journal), ["node2 was lost"; 2]);

@@ -123,6 +123,10 @@ impl<'r> Reader<'r> {
         node: Option<&str>,
     ) -> usize {
         self.forget_recovered();
+        // once the cluster has been idle, a join explains a change only while nothing newer can
+        self.forget(|it| {
+            kind != Kind::Join && it.incident.kind == Kind::Join && it.has_settled && !it.incident.open
+        });
         let failure =
             matches!(kind, Kind::Failure | Kind::LostNode | Kind::Split | Kind::Fencing | Kind::SecondCopy);
         let mut cause = Cause {
@@ -192,7 +196,10 @@ impl<'r> Reader<'r> {
     fn idle(&mut self) {
         self.nodes.values_mut().for_each(|it| it.fencing_decided = None);
         self.decided.clear();
-        self.recent.iter().for_each(|it| self.causes[*it].incident.open = false);
+        for index in &self.recent {
+            let cause = &mut self.causes[*index];
+            (cause.incident.open, cause.has_settled) = (false, true);
+        }
         let now = self.now;
         self.forget(|it| match it.incident.kind {
             Kind::Change if it.incident.time_ms < now => true,
