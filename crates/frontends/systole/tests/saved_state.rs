@@ -253,11 +253,17 @@ fn check_incidents(now: &str, saved: &str) {
     let failures = |text: &str| {
         let all = object(text);
         let failures = all["incidents"].as_array().unwrap().iter().filter(|it| it["kind"] == "failure");
-        Vec::from_iter(failures.map(|it| ["time_ms", "cause", "evidence"].map(|key| it[key].to_string())))
+        Vec::from_iter(failures.map(|it| {
+            (it["time_ms"].as_u64().unwrap(), ["cause", "evidence"].map(|key| it[key].to_string()))
+        }))
     };
     let (now, saved) = (failures(now), failures(saved));
-    assert!(saved.len() == 3 && saved[0][2].contains("the start of Hangs"), "{saved:?}");
-    assert!(now.starts_with(&saved), "{now:?}");
+    assert!(saved.len() == 3 && saved[0].1[1].contains("the start of Hangs"), "{saved:?}");
+    assert!(now.len() >= saved.len(), "{now:?}");
+    for (now, saved) in now.iter().zip(&saved) {
+        // the saved time is that of one node; now it is the earliest of all
+        assert!(now.1 == saved.1 && (saved.0 - 200..=saved.0).contains(&now.0), "{now:?}, not {saved:?}");
+    }
 }
 
 /// The output of a command whose exit code reports findings.
