@@ -2,14 +2,16 @@
 //! this host. Nothing here has words of its own for users but where a file or the cluster cannot be reached.
 
 pub mod archive;
+pub mod attribute_order;
 pub mod authors;
-pub mod checkup;
 pub mod cib_file;
 pub mod clock;
 pub mod codes;
 pub mod colour;
 pub mod conflicts;
 pub mod copies;
+pub mod corosync_conf;
+pub mod drain;
 pub mod effect;
 pub mod exit;
 pub mod export;
@@ -38,6 +40,7 @@ pub mod progress;
 pub mod remote_cib;
 mod replace;
 pub mod roll;
+pub mod screen;
 pub mod service;
 pub mod service_guard;
 pub mod session;

@@ -65,6 +65,7 @@ fn run_node(config: DaemonConfig) -> Result<i32, DaemonError> {
     let engine: Arc<dyn Engine> = Arc::from(engine);
     let runtime = crate::blocking::runtime()
         .map_err(|source| DaemonError::File { path: config.paths.state.clone(), source })?;
+    crate::presence::announce(&config.paths);
     let alerts = Alerts::new();
     let sbd = crate::sbd::Server::start(engine.local().clone());
     let reporter = sbd.as_ref().map(crate::sbd::Server::reporter);
@@ -81,6 +82,9 @@ fn run_node(config: DaemonConfig) -> Result<i32, DaemonError> {
     }
     // what still runs here belongs to resources and outlives this daemon; its successor finds the records
     std::mem::forget(runtime);
+    if supervisor::FINAL.contains(&code) {
+        crate::presence::withdraw(&config.paths);
+    }
     prepare::remove(&config.paths);
     Ok(code)
 }
@@ -102,6 +106,7 @@ async fn serve(
     let is_successor = checkpoint::mark_unfinished(&paths.running);
     let before = checkpoint::take(&paths.running);
     let is_restart = before.checkpoint.is_some();
+    let follows_crash = !checkpoint::take_orderly_end(&paths.running) && is_restart;
     let checkpoint = checkpoint::Writer::start(paths.running.clone(), &before).map_err(unusable)?;
     let executor =
         AgentRuns::new(agents.clone(), results_in.clone(), &paths.running, Some(checkpoint.clone()));
@@ -165,7 +170,7 @@ async fn serve(
         engine: Some(engine.clone()),
         stored: Some(saves_in.progress()),
     };
-    tokio::spawn(crate::checks::serve(context.clone(), past, units, is_restart));
+    tokio::spawn(crate::checks::serve(context.clone(), past, units, follows_crash));
     let handover = pulse::listen(&paths.runtime.join(handover::SOCKET)).map_err(unusable)?;
     tokio::spawn(handover::serve(handover, commands_in.clone()));
     let listener = api::listen(&paths.socket)
@@ -255,7 +260,7 @@ async fn finish(
     let (code, reason) = match ending {
         Ending::Left { code, reason } => (code, reason),
         Ending::Panic { reason } => {
-            tracing::error!(reason, "this node is fencing itself");
+            tracing::error!(log.priority = "crit", reason, "this node is fencing itself");
             checkpoint.discard();
             crate::logging::flush();
             end::panic(config.panic, &config.paths.state);
@@ -266,6 +271,10 @@ async fn finish(
     let is_final = supervisor::FINAL.contains(&code);
     if is_final {
         checkpoint.discard();
+    }
+    // an upgrade, or the end of a daemon that has to join again
+    if [handover::EXIT_CODE, 1].contains(&code) {
+        checkpoint::mark_orderly_end(&config.paths.running);
     }
     supervisor::note_end(&config.paths, code);
     // watchers read the last words, and the other nodes get the last messages

@@ -55,6 +55,7 @@ export interface ConfiguredObject {
 
 export interface Attention {
   text: string;
+  details: string[];
   resources: string[];
   nodes: string[];
   author: [user: string, seconds: number] | null;
@@ -182,6 +183,7 @@ export interface NodeRow extends Node {
   addresses: string[];
   dead_links: string[];
   standby: boolean;
+  drained: boolean;
   maintenance: boolean;
   online: boolean;
   running: string[];
@@ -267,6 +269,8 @@ export interface Outage {
   ended_ms: number | null;
   at_least_ms: number;
   length: string;
+  in_gap: boolean;
+  obstacle: string | null;
 }
 
 export interface Incident {
@@ -279,6 +283,7 @@ export interface Incident {
   more: number;
   outages: Outage[];
   prevention: string[];
+  unknown: string[];
   plan: number | null;
 }
 
