@@ -28,6 +28,8 @@ mod fencing;
 mod kills;
 #[path = "nodes/agents.rs"]
 mod odd_agents;
+#[path = "nodes/records.rs"]
+mod records;
 #[path = "nodes/restarts.rs"]
 mod restarts;
 #[path = "nodes/rubbish.rs"]
@@ -287,6 +289,7 @@ fn scenarios() -> ExitCode {
             "a_stop_during_a_restart_stops_the_resources",
             restarts::a_stop_during_a_restart_stops_the_resources,
         ),
+        ("each_node_gives_the_events_of_all", records::each_node_gives_the_events_of_all),
         ("a_stop_outlives_a_crash", restarts::a_stop_outlives_a_crash),
         ("a_stop_ends_if_the_successor_finds_no_corosync", a_stop_ends_if_the_successor_finds_no_corosync),
         (

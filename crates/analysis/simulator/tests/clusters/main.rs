@@ -10,6 +10,7 @@ mod copies;
 mod deaths;
 mod distrust;
 mod early_fencing;
+mod events;
 mod fencing_aftermath;
 mod fencing_rules;
 mod health;
