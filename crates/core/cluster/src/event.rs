@@ -69,7 +69,7 @@ pub enum EventKind {
         members: Vec<String>,
         cib_version: String,
         cib_from: String,
-        /// Of the members whose daemons join for the first time.
+        /// Of the daemons that were not members of this node's last round.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         starts: Vec<MemberStart>,
         /// `None` if there are too many.

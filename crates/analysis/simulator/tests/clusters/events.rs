@@ -49,6 +49,24 @@ fn each_member_records_how_another_has_ended() {
 }
 
 #[test]
+fn a_start_reaches_the_others_after_a_first_round_alone() {
+    let events = recorded(|world| {
+        ["node1", "node2", "node3"].into_iter().for_each(|name| world.power_off(name));
+        world.run(20_000);
+        for name in ["node2", "node3"] {
+            world.power_on(name);
+            world.start(name);
+            world.run(10_000);
+        }
+    });
+    let starts = events.into_iter().flat_map(|it| match it {
+        EventKind::Joined { starts, .. } => starts,
+        _ => Vec::new(),
+    });
+    assert_eq!(starts.filter(|it| it.node == "node2" && it.start.rebooted == Some(true)).count(), 1);
+}
+
+#[test]
 fn a_change_has_its_own_cause_or_that_of_a_related_resource() {
     const BAN: &str = "<constraints><rsc_location id='site-node1' score='-INFINITY'/></constraints>";
     const PREFER: &str = "<constraints><rsc_location id='site-node2' score='INFINITY'/></constraints>";

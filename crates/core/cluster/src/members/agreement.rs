@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::event::MemberStart;
 use crate::join::{Decision, Hello, last_quorum_round};
 use crate::{Feature, NodeId};
 
@@ -21,13 +20,6 @@ impl<'a> Agreement<'a> {
     pub fn accepted(&self) -> impl Iterator<Item = &'a Hello> + Clone + use<'a> {
         let hellos = self.hellos;
         self.decision.members.iter().filter_map(move |id| hellos.get(id))
-    }
-
-    /// Of the daemons that join for the first time.
-    pub fn starts(&self) -> Vec<MemberStart> {
-        self.accepted()
-            .filter_map(|it| Some(MemberStart { node: it.name.to_string(), start: it.start.clone()? }))
-            .collect()
     }
 
     pub fn has(&self, feature: Feature) -> bool {

@@ -144,7 +144,7 @@ pub struct Hello {
     /// From its predecessor's checkpoint, until it is restored or outdated.
     #[serde(rename = "tickets", default, skip_serializing_if = "Option::is_none")]
     pub saved_status: Option<crate::checkpoint::SavedStatus>,
-    /// While it is `fresh`. Only for the events.
+    /// Only for the events.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub start: Option<crate::event::Start>,
 }

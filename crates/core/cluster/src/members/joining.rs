@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::Membership;
 use super::accepted::Members;
 use super::agreement::Agreement;
-use crate::event::{Departure, MemberEnd};
+use crate::event::{Departure, MemberEnd, MemberStart};
 use crate::join::{Decision, Hello};
 use crate::{Body, Incarnation, NodeId, Now, Phase, View};
 
@@ -142,6 +142,15 @@ impl Membership {
         let name = Incarnation::from(format!("{}.{}", self.view.id.0, self.round.number()));
         self.members = Members::new(decision, hellos, &name);
         name
+    }
+
+    /// The starts of the daemons that a round adds. A daemon often has its first round alone, so it need not be fresh.
+    pub fn new_starts(&self, decision: &Decision, hellos: &BTreeMap<NodeId, Hello>) -> Vec<MemberStart> {
+        let is_new =
+            |it: &&Hello| !self.members.contains(it.id) || self.members.run(it.id) != Some(&it.incarnation);
+        let new = decision.members.iter().filter_map(|id| hellos.get(id)).filter(is_new);
+        new.filter_map(|it| Some(MemberStart { node: it.name.to_string(), start: it.start.clone()? }))
+            .collect()
     }
 
     /// How a member has gone that is not in the `next` view.

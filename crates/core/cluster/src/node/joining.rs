@@ -7,7 +7,7 @@ use crate::alerts::Occasion;
 use crate::attributes::{DISCARDED, problem_update};
 use crate::context::Context;
 use crate::dc::Trigger;
-use crate::event::{Subject, Topic};
+use crate::event::{MemberStart, Subject, Topic};
 use crate::join::Decision;
 use crate::join::Hello;
 use crate::members::{Agreement, Resolution};
@@ -290,6 +290,7 @@ impl Node {
         let (decision, hellos, daemons) = (&decision, &hellos, &cx.view().members.clone());
         let Some(dc) = hellos.get(&decision.dc) else { return };
         let is_expected = self.dc.is_expected_round(decision, hellos, cx);
+        let starts = cx.membership.new_starts(decision, hellos);
         let name = cx.membership.take_members(decision, hellos);
         let round = Agreement { decision, dc, hellos, daemons, level: cx.members().level() };
         self.fencing.doubt_fences(decision, hellos, &name, cx);
@@ -312,7 +313,7 @@ impl Node {
         );
         self.use_written(written);
         self.admission.take_round(&round, &self.execution, &self.fencing, &mut self.cx);
-        self.finish_round(&round);
+        self.finish_round(&round, starts);
         self.take_found_off(&round);
         self.review_proofs();
         if dc.quorate {
@@ -321,7 +322,7 @@ impl Node {
         self.review_migrations();
     }
 
-    fn finish_round(&mut self, round: &Agreement<'_>) {
+    fn finish_round(&mut self, round: &Agreement<'_>, starts: Vec<MemberStart>) {
         let cx = &mut self.cx;
         cx.output.extend(cx.membership.finish_round(round).map(Output::KeepQuorumRound));
         self.status.begin_term();
@@ -332,7 +333,7 @@ impl Node {
             members: cx.members().all().map(|member| member.name().to_owned()).collect(),
             cib_version: cx.replica().version().to_string(),
             cib_from: winner.map_or_else(String::new, |hello| hello.name.to_string()),
-            starts: round.starts(),
+            starts,
             running: cx.store.running(&cx.membership),
             maintenance: Some(cx.replica().is_in_maintenance(cx.now.local())),
         };

@@ -198,7 +198,7 @@ impl Restart {
 
     /// Adds what the predecessor has left to a hello, and leaves out what is outdated.
     pub fn add_to_hello(&self, hello: &mut Hello, cx: &Context) {
-        hello.start = self.start.clone().filter(|_| hello.fresh);
+        hello.start = self.start.clone();
         hello.resumes = self.restored.is_some() && self.outdated.is_none();
         hello.resumes_recent = hello.resumes && cx.membership.is_fresh() && self.is_recent;
         let is_recent = cx.now.epoch_ms.abs_diff(hello.started) <= LONGEST_GAP;

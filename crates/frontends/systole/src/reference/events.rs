@@ -70,7 +70,7 @@ JSON object.
 | `previous` | how the previous daemon ended: `left`, `replaced` by an upgrade, `failed` with an error, `abrupt` or `unknown`. After `abrupt`, `rebooted` says whether the host went down or only the daemon |
 | `last_alive_ms` | the previous daemon's last sign of life, which it writes every 10 s |
 | `ends` | for each lost `node`, `how` it went: `left`, `fenced`, only its `daemon`, or its `host`; and `last_heard_ms`, if known |
-| `starts` | the fields of `started` for each `node` whose daemon joins for the first time |
+| `starts` | the fields of `started` for each `node` that was not a member before |
 | `running` | each working copy that the members know of: `resource`, `node`, `promoted`. Omitted above 2,000 |
 | `touched` | the changed resources, constraints, nodes and other sections. Omitted above 200 |
 | `changes` | up to 200 changes: `verb`, `resource`, `from`, `to`, `promoted`, `blocked`, `reason` and `cause` |

@@ -51,10 +51,13 @@ pub(super) fn write(state: &Path, end: DaemonEnd) -> io::Result<File> {
 pub(crate) fn start(state: &Path) -> Start {
     let (before, now) = (read(state), now_ms());
     let boot = Some(boot_id().to_owned()).filter(|it| !it.is_empty());
+    let rebooted = before.as_ref().zip(boot.as_ref()).map(|(before, boot)| before.boot != *boot);
+    // a container has its own boot id, but the uptime of its host
+    let earliest = before.as_ref().filter(|_| rebooted == Some(true)).map_or(0, |it| it.alive_ms);
     Start {
         started_ms: now,
-        booted_ms: now.checked_sub(boot_time()),
-        rebooted: before.as_ref().zip(boot.as_ref()).map(|(before, boot)| before.boot != *boot),
+        booted_ms: now.checked_sub(boot_time()).filter(|it| *it > earliest),
+        rebooted,
         boot,
         previous: before.as_ref().map_or(DaemonEnd::Unknown, |it| it.end),
         last_alive_ms: before.map(|it| it.alive_ms),
