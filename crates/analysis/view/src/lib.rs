@@ -4,7 +4,6 @@
 
 pub mod board;
 pub mod checkup;
-pub mod events;
 pub mod findings;
 pub mod health;
 pub mod incidents;

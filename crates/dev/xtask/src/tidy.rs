@@ -12,7 +12,7 @@ use crate::{circles, layers};
 const PURE: [(&str, &[&str]); 16] = [
     ("random", &[]),
     ("grader", &["serde", "serde_json"]),
-    ("api", &["serde", "utoipa"]),
+    ("api", &["serde", "serde_json", "utoipa"]),
     ("xml", &["uppsala"]),
     ("cib", &["api", "xml", "md-5", "strsim", "thiserror", "serde", "regex-lite", "indexmap", "rustc-hash"]),
     ("transition", &[]),

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use api::events::Data;
 use client::Client;
 use commands::Problem;
 use commands::files::parse;
-use view::events::Data;
 
 use crate::journal::Journal;
 use crate::picture::{Picture, Scene};

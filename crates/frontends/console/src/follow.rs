@@ -4,9 +4,9 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use api::events::Data;
 use serde::Serialize;
 use tokio::sync::watch;
-use view::events::Data;
 
 use crate::cluster::{Cluster, Way};
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use api::events::Data;
 use api::{Event, EventQuery, Severity};
 use client::Client;
 use commands::Problem;
-use view::events::Data;
 
 /// Oldest first.
 pub type Events = Arc<Vec<Arc<Event>>>;

@@ -8,6 +8,7 @@
 
 mod change;
 mod checks;
+pub mod events;
 mod failover;
 mod legacy;
 mod records;

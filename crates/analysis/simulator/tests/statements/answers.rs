@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use api::Event;
+use api::events::Data;
 use cluster::Node;
 use commands::past::Past;
 use daemon::event_log::gaps;
 use serde_json::{Value, json};
 use simulator::World;
-use view::events::Data;
 use xml::Document;
 
 /// The stored events of each node, with those that the others have sent it after a join.

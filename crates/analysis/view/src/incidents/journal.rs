@@ -1,10 +1,10 @@
 //! A record of Pacemaker as events, for the console's lists of events and transitions.
 
+use api::events::event;
 use api::{Event, Severity};
 
 use super::record::{Fact, Operation, Outcome, Record, What};
 use super::words::{self, Predicate};
-use crate::events::event;
 
 /// Oldest first.
 pub fn journal(record: &Record) -> Vec<Event> {

@@ -1,7 +1,8 @@
+use api::events::from_text;
+
 use super::context::Service;
 use super::record::{Fact, Gap, Record, Verb, What};
 use super::*;
-use crate::events::from_text;
 
 /// Three unrelated services that are down when the record ends, at 100 s. `pdu` is a fence device.
 fn context() -> Context {

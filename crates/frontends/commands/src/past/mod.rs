@@ -19,8 +19,8 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use api::Event;
+use api::events::Data;
 use scheduler::model::PlanOptions;
-use view::events::Data;
 use view::incidents::record::Record;
 use view::incidents::{self, Context, Incident, own};
 use xml::Document;

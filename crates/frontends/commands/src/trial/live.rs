@@ -1,8 +1,8 @@
 //! What a preview learns from the running cluster, besides its CIB.
 
+use api::events::Data;
 use api::{FenceDevice, Status};
 use cluster_types::RegisteredDevice;
-use view::events::Data;
 use view::preview::{Equipment, Trial};
 
 /// Gives a trial the votes and the registered fence devices.

@@ -2,8 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use api::events::Data;
 use serde::Serialize;
-use view::events::Data;
 use view::incidents::{Context, Incident, Outage, own};
 
 use crate::cluster::Cluster;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use api::events::Data;
 use change::Pair;
 use cib::base_name;
 use commands::fencing::{history, record};
 use scheduler::model::NodeKind;
 use serde::Serialize;
-use view::events::Data;
 use view::status::NodeStatus;
 
 use super::notices::{Line, timeline};

@@ -2,9 +2,9 @@
 
 use std::ops::RangeInclusive;
 
+use api::events::Data;
 use api::{Event, Severity};
 use serde::Serialize;
-use view::events::Data;
 
 use crate::picture::Scene;
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use api::events::Data;
 use serde::Serialize;
-use view::events::Data;
 use view::preview::Trial;
 use xml::Document;
 

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::Event;
+use api::events::Data;
 use change::Configuration;
 use serde::Serialize;
-use view::events::Data;
 
 /// Operations that are named.
 const NAMED: usize = 2;
@@ -83,7 +83,7 @@ mod tests {
             5 operation_done action=start resource=web node=node1
             6 settled";
         let (events, empty) = (
-            Vec::from_iter(view::events::from_text(journal).into_iter().map(std::sync::Arc::new)),
+            Vec::from_iter(api::events::from_text(journal).into_iter().map(std::sync::Arc::new)),
             Configuration::new(xml::Document::new("cib")),
         );
         let it = progress(&events[..5], &empty).unwrap();

@@ -1,7 +1,7 @@
 //! Nodes that joined, were lost or were fenced: from Systole's events, and from the logs in a report of Pacemaker.
 
+use api::events::Data;
 use client::Client;
-use view::events::Data;
 
 use super::{Past, log};
 

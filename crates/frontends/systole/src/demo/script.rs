@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use commands::Problem;
 use commands::place::{NODES, Place};
 
-use view::events::Data;
+use api::events::Data;
 
 use super::website::Visitor;
 use super::{Demo, faults, wait};

@@ -1,8 +1,8 @@
 //! Selects the events that are about certain nodes and resources.
 
 use api::Event;
+use api::events::{Data, Mentions};
 use commands::Session;
-use view::events::{Data, Mentions};
 
 /// The node attributes that belong to a resource begin with one of these.
 const ATTRIBUTES: [&str; 3] = ["fail-count-", "last-failure-", "master-"];

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::events::{Data, Operation};
 use client::Client;
 use commands::roll::{Interruption, Roll, State, Step, Visit};
 use commands::watch::{Snapshot, Watch};
 use commands::{Problem, Session, clock};
-use view::events::{Data, Operation};
 use view::preview::duration;
 
 use super::hosts;

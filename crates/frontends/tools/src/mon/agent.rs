@@ -4,10 +4,10 @@ use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
+use api::events::{Data, Operation};
 use api::{Event, EventQuery};
 use client::Client;
 use commands::exit;
-use view::events::{Data, Operation};
 use view::status::words;
 
 /// Execution statuses (rule 4.2.4).

@@ -1,8 +1,8 @@
 //! The parts of events as parts of facts.
 
+use api::events::{self, Asker, Cause, CauseKind, End, PlannedChange};
 use cib::difference::{self, Difference};
 
-use crate::events::{self, Asker, Cause, CauseKind, End, PlannedChange};
 use crate::incidents::record::{Blame, Change, Failure, Operation, Outcome, Start, Verb, What};
 use crate::incidents::words::part;
 

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::Severity;
+use api::events::{Configured, Data, End, Fence, Joined, Planned, View};
 
 use super::convert::{by, change, difference, known, operation, owned, start};
 use super::runs::{Runs, SAME_TIME};
 use super::{MAX_DELAY, Witnessed, sides};
-use crate::events::{Configured, Data, End, Fence, Joined, Planned, View};
 use crate::incidents::record::{Fact, Loss, Quote, Record, What};
 use crate::incidents::{Context, configured};
 

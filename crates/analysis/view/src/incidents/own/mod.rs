@@ -9,11 +9,11 @@ mod sides;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::Event;
+use api::events::Data;
 
 use self::runs::{Entry, Run, Runs, SAME_TIME};
 use super::Context;
 use super::record::{Fact, Record};
-use crate::events::Data;
 
 /// A member that stalls can record an event so many milliseconds after the others.
 const MAX_DELAY: u64 = 60_000;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::Event;
+use api::events::{Data, End, Start, View};
 
-use crate::events::{Data, End, Start, View};
 use crate::incidents::Context;
 
 /// Members record one event within so many milliseconds of each other.

@@ -2,8 +2,9 @@
 
 use std::cmp::Reverse;
 
+use api::events::{Data, Departure, End, MemberEnd, View};
+
 use super::runs::{Entry, Run, Runs, SAME_TIME, STARTING};
-use crate::events::{Data, Departure, End, MemberEnd, View};
 use crate::incidents::record::{Loss, What};
 
 /// Corosync reports a silent node as lost within so many milliseconds.

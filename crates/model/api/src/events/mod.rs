@@ -8,7 +8,7 @@ mod sentences;
 #[cfg(test)]
 mod tests;
 
-use api::Event;
+use crate::Event;
 
 pub use details::{Cause, CauseKind, Departure, End, MemberEnd, PlannedChange, Running, Start};
 
@@ -248,7 +248,7 @@ pub fn event(time_ms: u64, what: &str, message: &str, fields: &[(&str, &str)]) -
         sequence: 0,
         time_ms,
         node: String::new(),
-        severity: api::Severity::Info,
+        severity: crate::Severity::Info,
         kind: what.to_owned(),
         message: message.to_owned(),
         fields: pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),

@@ -1,6 +1,6 @@
 //! The only code that reads the fields of an event by name.
 
-use api::Event;
+use crate::Event;
 
 use super::{
     Action, Asker, Configured, Data, End, Fence, Joined, MemberEnd, Mentions, Operation, Planned, Start,
