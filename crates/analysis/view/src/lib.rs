@@ -5,6 +5,7 @@
 pub mod board;
 pub mod checkup;
 pub mod findings;
+pub mod events;
 pub mod health;
 pub mod incidents;
 pub mod markup;
