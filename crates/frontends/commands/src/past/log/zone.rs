@@ -105,7 +105,7 @@ impl Zone {
             return offset.seconds().into();
         }
         let next = self.periods.partition_point(|it| it.first + it.offset <= local);
-        let near = &self.periods[next.saturating_sub(2)..self.periods.len().min(next + 1)];
+        let near = &self.periods[next.saturating_sub(2)..self.periods.len().min(next + 2)];
         let rank = |(index, it): &(usize, &Period)| {
             let time = local - it.offset;
             let is_in_other = near[..*index].last().is_some_and(|before| time < before.last)
