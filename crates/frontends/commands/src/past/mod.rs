@@ -75,7 +75,7 @@ impl Past {
                     inputs: report.inputs().to_vec(),
                     ..Past::of_events(own, cib.map(|it| it.0), end_ms)
                 };
-                evidence::add(&mut past, &report);
+                evidence::add(&mut past, &report, cib.map(|it| it.0));
                 past
             }
             None => timeline::reconstruct(&report, cib, live.is_some()),
@@ -92,6 +92,15 @@ impl Past {
         past.unknown
             .push("what only other nodes have recorded. A report of crm_report has all nodes".to_owned());
         past
+    }
+
+    /// Adds evidence from this host's journal to the failures that Systole has recorded in a period.
+    pub fn add_journal(&mut self, cib: &Document, period: &RangeInclusive<u64>) {
+        const LEAD_MS: u64 = 600_000;
+        let Some(first) = self.incidents(period).into_iter().find(|it| it.failure) else { return };
+        let report = Report::of_host(&[]).with_journal(Some(first.time_ms.saturating_sub(LEAD_MS)));
+        evidence::add(self, &report, Some(cib));
+        self.sources.extend(report.summaries());
     }
 
     /// Oldest first.

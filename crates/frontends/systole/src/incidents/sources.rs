@@ -86,6 +86,7 @@ fn of_cluster(period: &RangeInclusive<u64>) -> Result<(Past, Option<Client>), Pr
             let mut past = Past::of_events_in(context, &all.events, Some(&source.document));
             past.unknown
                 .extend(all.missing.iter().map(|it| format!("the record of {}: {}", it.node, it.reason)));
+            past.add_journal(&source.document, period);
             Ok((past, Some(client)))
         }
         // a fenced host may have come back without its cluster manager

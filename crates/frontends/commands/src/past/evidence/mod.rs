@@ -29,9 +29,8 @@ const CLUSTER_UNITS: [&str; 6] =
     ["corosync", "corosync-qdevice", "pacemaker", "pacemaker_remote", "sbd", "systole"];
 
 /// Adds the evidence in the logs of a report to Systole's own record.
-pub(super) fn add(past: &mut Past, report: &Report) {
-    let cib = report.latest_cib();
-    let mut evidence = Evidence::new(cib.as_ref().map(|it| &it.0), &past.context.mask);
+pub(super) fn add(past: &mut Past, report: &Report, cib: Option<&Document>) {
+    let mut evidence = Evidence::new(cib, &past.context.mask);
     let clocks =
         log::read(report, Some((past.context.end_ms / 1000).cast_signed()), |line| evidence.read(line));
     let nodes = BTreeSet::from_iter(past.record.facts.iter().filter_map(|it| match &it.what {
