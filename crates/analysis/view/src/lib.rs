@@ -4,8 +4,8 @@
 
 pub mod board;
 pub mod checkup;
-pub mod findings;
 pub mod events;
+pub mod findings;
 pub mod health;
 pub mod incidents;
 pub mod markup;

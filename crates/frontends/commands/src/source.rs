@@ -123,6 +123,7 @@ impl Source {
         let mut facts = crate::health::facts(configuration, cib, live);
         if let Some(corosync) = &self.corosync {
             facts.quorum = pacemaker::votes(cib, &corosync.conf);
+            facts.leftovers.clone_from(&corosync.leftovers);
         }
         facts.manager = self.manager();
         facts

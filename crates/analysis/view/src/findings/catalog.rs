@@ -61,4 +61,5 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (56, &[Warning], "An alert agent is missing, or has failed."),
     (60, &[Warning], "An outage of the only sbd disk would reset this host."),
     (61, &[Warning], "A reboot does not wait long enough for resources to move."),
+    (62, &[Warning], "A node is in the CIB, but not in the `corosync.conf` of the report or of Pacemaker."),
 ];

@@ -13,7 +13,17 @@ use crate::why::{Cause, Manager, Remedy, Unproven};
 
 /// Why not every node can be fenced, a sentence each.
 pub fn gaps(configuration: &Configuration, cib: &Cib, now: Clock, manager: Manager) -> Vec<String> {
-    let (nodes, input) = (configuration.node_names(), RuleInput::at(now.now));
+    gaps_of(&configuration.node_names(), configuration, cib, now, manager)
+}
+
+fn gaps_of(
+    nodes: &[String],
+    configuration: &Configuration,
+    cib: &Cib,
+    now: Clock,
+    manager: Manager,
+) -> Vec<String> {
+    let input = RuleInput::at(now.now);
     let (effective, devices) = (cib.cluster_options(&input), Devices::read(cib, &input));
     let watchdog = effective.options.fencing_watchdog_timeout != 0;
     if nodes.is_empty() {
@@ -33,7 +43,7 @@ pub fn gaps(configuration: &Configuration, cib: &Cib, now: Clock, manager: Manag
         ];
     }
     let test = Remedy::test_fencing("NODE").command(manager);
-    outlook::gaps(&devices, &nodes, watchdog, effective.options.have_watchdog, &test)
+    outlook::gaps(&devices, nodes, watchdog, effective.options.have_watchdog, &test)
 }
 
 pub(super) fn findings(cluster: Cluster<'_>) -> Vec<Finding> {
@@ -45,7 +55,9 @@ pub(super) fn findings(cluster: Cluster<'_>) -> Vec<Finding> {
     {
         return Vec::new();
     }
-    let gaps = gaps(configuration, cib, now, cluster.manager());
+    let mut nodes = configuration.node_names();
+    nodes.retain(|it| !health.facts.leftovers.contains(it));
+    let gaps = gaps_of(&nodes, configuration, cib, now, cluster.manager());
     // only Systole records the tests
     if gaps.is_empty() && cluster.manager() == Manager::Systole {
         let devices = Devices::read(cib, &RuleInput::at(now.now));

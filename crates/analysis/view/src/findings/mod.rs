@@ -6,6 +6,7 @@ mod configuration;
 pub mod fencing;
 mod guards;
 mod hosts;
+mod leftovers;
 mod roots;
 mod services;
 pub mod timing;
@@ -134,7 +135,9 @@ impl Cluster<'_> {
 /// The findings about services, nodes and fencing. Their remedies have not been tried.
 fn present(cluster: Cluster<'_>) -> Vec<Finding> {
     let of_services = cluster.has_status.then(|| services::findings(cluster));
-    of_services.into_iter().flatten().chain(fencing::findings(cluster)).collect()
+    let mut found = of_services.into_iter().flatten().chain(fencing::findings(cluster)).collect();
+    leftovers::explain(&cluster.health.facts.leftovers, &mut found);
+    found
 }
 
 /// The most severe first. `live` is `None` without Systole's daemon.

@@ -182,6 +182,7 @@ fn classify(it: &Finding, health: &Health) -> (Subject, Rank) {
             _ => (Subject::Issue(issue.key()), Rank::Diagnosis),
         },
         (Some(cause), _) => of_cause(cause).unwrap_or_else(|| (other(), Rank::State)),
+        (None, super::leftovers::LEFTOVER) => (node(), Rank::Diagnosis),
         (None, FAIL_COUNT) => (own(), Rank::Symptom),
         (None, COMPLAINT) if it.severity == Severity::Critical => (node(), Rank::SecondCopy),
         (None, COMPLAINT) if it.node.as_ref().is_some_and(|node| is_absent(node, health)) => {

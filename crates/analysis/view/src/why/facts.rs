@@ -19,6 +19,8 @@ pub struct Facts {
     pub votes: Option<Votes>,
     /// `None` without Corosync's figures.
     pub quorum: Option<quorum::Votes>,
+    /// Nodes that `corosync.conf` does not have.
+    pub leftovers: Vec<String>,
     /// The reports of the hosts; `None` for a saved CIB.
     pub hosts: Option<api::Checks>,
     /// Members from which no packet comes.

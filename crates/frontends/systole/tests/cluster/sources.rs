@@ -57,4 +57,7 @@ fn a_reports_corosync_conf_gives_the_token_and_shows_a_leftover_node() {
             "{out}"
         );
     }
+    let doctor = run(&tools, "systole doctor -x report");
+    says(&doctor, 1, "[62] warning: old is a leftover");
+    assert!(!doctor.out.contains("start old"), "{doctor:#?}");
 }
