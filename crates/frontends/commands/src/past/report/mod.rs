@@ -95,7 +95,8 @@ impl Report {
 
     /// These files and folders of this host, as far as they exist and may be read.
     pub fn of_host(paths: &[PathBuf]) -> Report {
-        let part = Some(Collector::default().host(paths)).filter(|_| !paths.is_empty());
+        let part = Some(Collector::default().host(paths))
+            .filter(|it| !it.files.is_empty() || !it.skipped.is_empty());
         Report { parts: Arc::new(Vec::from_iter(part)), is_of_host: true, ..Report::default() }
     }
 

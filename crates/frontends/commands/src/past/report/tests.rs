@@ -71,7 +71,7 @@ fn limits_are_named() {
 #[test]
 fn long_lines_and_zeros_keep_the_line_numbers() {
     let folder = folder(
-        "{ head -c 3000000 /dev/zero; cat log; head -c 3000000 /dev/zero | tr '\\0' x; echo; cat log; } >messages",
+        "{ head -c 3000000 /dev/zero; cat log; head -c 3000000 /dev/zero | tr '\\0' x; echo; tr '\\n' '\\0' <log; } >messages",
     );
     assert!(read(&folder, &["messages"]).starts_with("messages:1\nmessages:3\n"));
 }

@@ -47,7 +47,13 @@ impl<'a> Lines<'a> {
             let is_whole = length == 0 || self.line.last() == Some(&self.end);
             // a power cut leaves zeros, and the next boot writes on after them
             if self.line.contains(&0) {
-                self.line.drain(..self.line.iter().rposition(|it| *it == 0).map_or(0, |it| it + 1));
+                let is_text = |it: &u8| *it > b' ';
+                let end = self.line.iter().rposition(is_text).unwrap_or(0);
+                self.line.drain(..self.line[..end].iter().rposition(|it| *it == 0).map_or(0, |it| it + 1));
+                if let Some(zero) = self.line.iter().position(|it| *it == 0) {
+                    // one stays as a mark, in case text follows
+                    self.line.truncate(zero + usize::from(!is_whole));
+                }
             } else if !is_whole {
                 self.input.skip_until(self.end)?;
                 break;
