@@ -106,8 +106,12 @@ pub fn verdict(health: &Health, status: &Status, problems: &[Problem]) -> (Tone,
         _ => (Tone::Notable, "UP"),
     };
     let mut facts = Vec::from_iter(facts(health, status).take(2));
-    if word == "OK" && worst == Some(Severity::Warning) {
-        facts.push(count(problems.iter().filter(|it| it.severity == Severity::Warning).count(), "warning"));
+    let (noun, number) = match health.level() {
+        Level::Problem => ("problem", problems.iter().filter(|it| it.is_active).count()),
+        _ => ("warning", problems.iter().filter(|it| it.severity > Severity::Note).count()),
+    };
+    if number > 0 && facts.len() == 1 && !health.is_critical() {
+        facts.push(count(number, noun));
     }
     (tone, word, facts.join("; "))
 }

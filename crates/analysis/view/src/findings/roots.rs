@@ -98,7 +98,7 @@ struct Member {
 pub fn problems(cluster: Cluster<'_>) -> Vec<Problem> {
     let health = cluster.health;
     let members =
-        super::present(cluster).into_iter().filter(|it| !needs_no_test(it, health)).map(|finding| {
+        super::present(cluster).into_iter().filter(|it| !is_untimely_test(it, health)).map(|finding| {
             let (subject, rank) = classify(&finding, health);
             Member { finding, subject, rank }
         });
@@ -143,14 +143,11 @@ fn wait_of<'h>(it: &Finding, health: &'h Health) -> Option<&'h ClusterWait> {
     health.facts.waiting.iter().find(|wait| wait.text == *text)
 }
 
-/// A watchdog cannot be tested.
-fn needs_no_test(it: &Finding, health: &Health) -> bool {
+/// A watchdog cannot be tested, and a cluster that has a problem should not lose a node to a test.
+fn is_untimely_test(it: &Finding, health: &Health) -> bool {
+    let devices = it.node.as_ref().and_then(|node| health.facts.devices.get(node));
     it.number == UNTESTED
-        && it
-            .node
-            .as_ref()
-            .and_then(|node| health.facts.devices.get(node))
-            .is_some_and(|it| *it == [WATCHDOG_DEVICE])
+        && (health.problem_count() > 0 || devices.is_some_and(|it| *it == [WATCHDOG_DEVICE]))
 }
 
 fn resource(id: &str) -> Subject {

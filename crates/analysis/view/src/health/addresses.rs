@@ -7,10 +7,11 @@ use scheduler::model::{Model, ResourceId};
 use scheduler::state::parameters;
 
 /// Agents, each with the parameter that has its address.
-const AGENTS: [(&str, &str); 7] = [
+const AGENTS: [(&str, &str); 8] = [
     ("IPaddr", "ip"),
     ("IPaddr2", "ip"),
     ("IPv6addr", "ipv6addr"),
+    ("address", "ip"),
     ("aws-vpc-move-ip", "ip"),
     ("awseip", "elastic_ip"),
     ("awsvip", "secondary_private_ip"),

@@ -97,9 +97,11 @@ pub fn problems(scene: &Scene) -> Vec<Attention> {
     scene.problems().iter().filter(|it| it.is_active).map(|it| problem(it, scene)).collect()
 }
 
-/// What will hurt at the next failure. Overrides have a list of their own.
+/// What will hurt at the next failure. Overrides and running operations are shown elsewhere.
 pub fn risks(scene: &Scene) -> Vec<Attention> {
-    let is_risk = |it: &&Problem| !it.is_active && !it.root.cause.as_ref().is_some_and(Cause::is_requested);
+    let operations = || scene.health.facts.waiting.iter().filter(|it| it.kind == "operation");
+    let is_shown = |cause: &Cause| cause.is_requested() || operations().any(|it| it.cause() == *cause);
+    let is_risk = |it: &&Problem| !it.is_active && !it.root.cause.as_ref().is_some_and(is_shown);
     scene.problems().iter().filter(is_risk).map(|it| problem(it, scene)).collect()
 }
 
