@@ -37,6 +37,7 @@ corosync-qdevice corosync-qnetd
 /// More for machines with Pacemaker: its clients.
 const CLIENTS: &str = "crmsh booth-pacemaker resource-agents-paf prometheus-hacluster-exporter
 firewalld netbase
+pcs-snmp
 fence-agents
 ansible-core python3-apt
 ";

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use change::Configuration;
 use commands::{clock, files};
 
-use super::{Manager, end_maintenance, judged, output, plans, surroundings};
+use super::{Manager, end_maintenance, installed, judged, output, plans, surroundings};
 
 const INCOMPLETE: u8 = 2;
 
@@ -35,12 +35,14 @@ fn assess() -> Result<u8, String> {
         print("Configuration", Ok(settings(&configuration))),
         print("Settings of this host", surroundings::settings()),
         print("Programs on this host", surroundings::programs()),
+        print("Installed programs", installed::programs()),
         print("Agents and their files", Ok(surroundings::agents(&configuration))),
         print("Changeover", Ok(changeover.collect())),
     ];
     println!(
-        "\nNothing was changed. Not checked: other hosts, programs that are not running, and monitoring that reads\n\
-         Pacemaker's log or process names. Check scripts that split the output of 'crm_attribute --query' at single\n\
+        "\nNothing was changed. Not checked: other hosts, unpackaged programs in other places than\n\
+         /usr/local and /opt that are not running, and monitoring that reads Pacemaker's log or process names\n\
+         (docs/pacemaker/third-party.md). Check scripts that split the output of 'crm_attribute --query' at single\n\
          spaces: as in Pacemaker 3, one space follows the scope, not two.\n\
          docs/pacemaker/differences.md lists what differs in every cluster."
     );

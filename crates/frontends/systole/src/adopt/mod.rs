@@ -2,6 +2,7 @@
 //! looks: every step is a command that the administrator types.
 
 mod assess;
+mod installed;
 mod plans;
 mod surroundings;
 
@@ -174,7 +175,7 @@ fn install_command() -> &'static str {
     match ["/etc/debian_version", "/usr/bin/zypper"].map(|it| std::path::Path::new(it).exists()) {
         [true, _] => "apt install ./target/dist/{systole,pacemaker*}_*.deb",
         [_, true] => {
-            "zypper install --force-resolution --allow-unsigned-rpm ./target/dist/systole-[0-9]*.rpm"
+            "zypper install --force-resolution --allow-unsigned-rpm ./target/dist/{systole,pacemaker,pacemaker-cli}-[0-9]*.rpm"
         }
         _ => "dnf install --allowerasing ./target/dist/systole-[0-9]*.rpm",
     }

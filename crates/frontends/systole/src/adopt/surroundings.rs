@@ -15,7 +15,7 @@ const SUPPORTED: &str = "authkey_location ca_file cert_file crl_file debug fail_
     node_action_limit node_start_state panic_action remote_address remote_pid1 remote_port tls_priorities";
 
 /// The libraries by which a program connects to Pacemaker's daemons.
-const LIBRARIES: [&str; 4] = ["/libcib.so", "/libstonithd.so", "/liblrmd.so", "/libpacemaker.so"];
+pub(super) const LIBRARIES: [&str; 4] = ["libcib", "libstonithd", "liblrmd", "libpacemaker"];
 
 pub(super) fn settings() -> Checked {
     let mut found = Vec::new();
@@ -54,7 +54,7 @@ pub(super) fn programs() -> Checked {
             Err(_) => continue,
         };
         let Ok(name) = fs::read_to_string(process.path().join("comm")) else { continue };
-        if LIBRARIES.iter().any(|it| maps.contains(it)) {
+        if LIBRARIES.iter().any(|it| maps.contains(&format!("/{it}.so"))) {
             let name = name.trim_end();
             found.extend(
                 consequence(name)
