@@ -207,7 +207,7 @@ fn unlabelled() -> Option<String> {
         .then(|| program.display().to_string())
 }
 
-/// The nodes of this host's cluster, by its `corosync.conf`.
+/// The nodes of this host's cluster.
 pub fn nodes(places: &Places) -> Vec<String> {
     cluster(places).filter(|cluster| !cluster.is_example).map(|cluster| cluster.nodes).unwrap_or_default()
 }
@@ -238,7 +238,7 @@ fn cluster(places: &Places) -> Option<Cluster> {
 fn is_example(whole: &Section) -> bool {
     let members = whole.members();
     let is_local = |address: &String| address.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
-    members.len() == 1 && members[0].addresses.iter().all(is_local)
+    whole.has_node_list() && members.len() == 1 && members[0].addresses.iter().all(is_local)
 }
 
 pub(crate) fn node() -> Option<NodeState> {

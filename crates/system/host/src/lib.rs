@@ -22,6 +22,7 @@ pub mod identity;
 pub mod invitation;
 pub mod limits;
 pub mod login;
+pub mod node_names;
 mod online;
 mod operations;
 pub mod pam;

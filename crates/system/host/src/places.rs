@@ -95,7 +95,7 @@ impl Places {
         self.corosync_conf.clone()
     }
 
-    /// This host's `corosync.conf`, whose comments may be in any encoding.
+    /// This host's `corosync.conf`, whose comments may be in any encoding, with the [names](crate::node_names) that it lacks.
     ///
     /// # Errors
     /// It cannot be read, or is invalid (`InvalidData`).
@@ -103,7 +103,9 @@ impl Places {
         let path = self.corosync_conf();
         let bytes = std::fs::read(&path).map_err(named(&path))?;
         let parsed = corosync::parse(&String::from_utf8_lossy(&bytes));
-        parsed.map_err(|why| named(&path)(io::Error::new(io::ErrorKind::InvalidData, why)))
+        let mut conf = parsed.map_err(|why| named(&path)(io::Error::new(io::ErrorKind::InvalidData, why)))?;
+        crate::node_names::complete(self, &mut conf);
+        Ok(conf)
     }
 
     pub fn corosync_key(&self) -> PathBuf {

@@ -177,7 +177,10 @@ impl Service {
     /// A remote node has no list of nodes, and takes every known host for one.
     fn is_node(&self, identity: &Identity, caller: &str) -> bool {
         let nodes = facts::nodes(&self.places);
-        nodes.iter().any(|node| identity.hosts().find(node) == Some(caller))
+        let hosts = identity.hosts();
+        // a host may be known under both its name and its address
+        let owner = |node: &String| hosts.owner(&hosts.get(hosts.find(node)?)?.key);
+        nodes.iter().any(|node| owner(node) == Some(caller))
             || nodes.is_empty() && units::active(&[units::REMOTE])[0]
     }
 

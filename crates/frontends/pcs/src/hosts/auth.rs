@@ -37,7 +37,11 @@ pub fn cluster(options: &Options, words: &[&str]) -> Result<ExitCode> {
     if !words.is_empty() {
         return host(options, words);
     }
-    let members = super::configuration(options)?.members();
+    let conf = super::configuration(options)?;
+    let mut members = super::members(&conf)?;
+    for member in &mut members {
+        member.name = host::node_names::in_cluster(&Places::system(), &conf, member);
+    }
     let named: Vec<Named> = (members.iter())
         .map(|member| Named { name: &member.name, address: member.addresses.first().cloned(), port: PORT })
         .collect();

@@ -9,7 +9,7 @@ use crate::words::{Options, Result};
 
 /// `cluster sync [corosync]`: this host's file to all nodes.
 pub fn sync(options: &Options) -> Result<ExitCode> {
-    let members = super::configuration(options)?.members();
+    let members = super::members(&super::configuration(options)?)?;
     let hosts: Vec<String> = members.into_iter().map(|member| member.name).collect();
     let content = Secret::from(std::fs::read(Places::system().corosync_conf())?);
     let request = Request::Put { file: File::CorosyncConf, content, replaces: None };

@@ -15,11 +15,11 @@ mod voice;
 use std::process::ExitCode;
 
 use change::corosync::{self, Section};
-use host::Places;
 use host::cluster::preflight::Weight;
 use host::cluster::{self, Failure as HostFailure};
 use host::fleet::Fleet;
 use host::plan::Plan;
+use host::{Places, node_names};
 
 use super::words::{Failure, Options, Result};
 use voice::Lines;
@@ -63,8 +63,8 @@ pub fn sync_certificates() -> Result<ExitCode> {
 pub const NO_CERTKEY: &str = "hosts make and renew their certificates themselves; for browsers use \
     'systole console serve --certificate FILE --key FILE'";
 
-pub const NO_LOCAL_AUTH: &str = "'pcs client local-auth' is not part of Systole yet: there is no pcsd here that would run commands for other \
-    users; run them as root, or give the user permissions with 'pcs acl'";
+pub const NO_LOCAL_AUTH: &str = "there is no pcsd to log in to. Members of the group haclient can use the cluster without a login \
+    ('usermod -aG haclient USER'); run commands that change hosts, such as 'pcs cluster start', with sudo";
 
 impl From<HostFailure> for Failure {
     fn from(failure: HostFailure) -> Failure {
@@ -146,14 +146,26 @@ pub fn configuration(options: &Options) -> Result<Section> {
     let path = options.corosync_conf.as_ref().map_or_else(|| Places::system().corosync_conf(), Into::into);
     let text = commands::text_file::read_with_comments(&path)
         .map_err(|error| format!("Unable to read {}: {error}", path.display()))?;
-    corosync::parse(&text).map_err(|told| format!("Unable to parse {}: {told}", path.display()).into())
+    let mut conf =
+        corosync::parse(&text).map_err(|told| format!("Unable to parse {}: {told}", path.display()))?;
+    if options.corosync_conf.is_none() {
+        node_names::complete(&Places::system(), &mut conf);
+    }
+    Ok(conf)
+}
+
+/// All nodes; never empty.
+fn members(conf: &Section) -> Result<Vec<corosync::Member>> {
+    Some(conf.members()).filter(|all| !all.is_empty()).ok_or_else(|| node_names::UNKNOWN.into())
 }
 
 /// The hosts that a command is for: the named ones, with `--all` all nodes, else none.
 fn chosen(options: &Options, names: &[&str]) -> Result<Vec<String>> {
     match (options.flag("--all"), names) {
         (true, [_, ..]) => Err("Cannot specify both --all and a list of nodes.".into()),
-        (true, []) => Ok(configuration(options)?.members().into_iter().map(|member| member.name).collect()),
-        (false, names) => Ok(names.iter().map(|name| (*name).to_owned()).collect()),
+        (true, []) => Ok(members(&configuration(options)?)?.into_iter().map(|member| member.name).collect()),
+        (false, names) => {
+            Ok(names.iter().map(|name| node_names::meant_by(&Places::system(), name)).collect())
+        }
     }
 }

@@ -39,6 +39,8 @@ fn default_address(name: &str) -> Result<String> {
 
 /// `cluster node remove N…`.
 pub fn remove(options: &Options, names: &[&str]) -> Result<ExitCode> {
+    let names = Vec::from_iter(names.iter().map(|name| host::node_names::meant_by(&Places::system(), name)));
+    let mut names = crate::strs(&names);
     let nodes = host::facts::nodes(&Places::system());
     if !nodes.is_empty() && nodes.iter().all(|node| names.contains(&node.as_str())) {
         return Err("No nodes would be left in the cluster, if you intend to destroy the whole cluster, run 'pcs cluster destroy --all' instead".into());
@@ -49,7 +51,6 @@ pub fn remove(options: &Options, names: &[&str]) -> Result<ExitCode> {
     if let Some(name) = names.iter().find(|name| !is_known(name)) {
         return Err(format!("Node '{name}' does not appear to exist in configuration").into());
     }
-    let mut names = names.to_vec();
     // this host last: once it is out, the others do not answer it
     names.sort_by_key(|name| *name == fleet.identity().name);
     for name in names {

@@ -1,7 +1,7 @@
 //! The address under which other hosts reach this one.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv6Addr};
 use std::process::Command;
 
 use crate::facts::resolve;
@@ -34,13 +34,36 @@ pub fn own_for_links(given: &[String]) -> Result<Vec<String>, String> {
     if given.is_empty() {
         return Ok(vec![own(None)?]);
     }
-    given.iter().map(|one| own(Some(of_interface(one).as_ref().unwrap_or(one)))).collect()
+    given.iter().map(|one| own(Some(of_interface(one).first().unwrap_or(one)))).collect()
 }
 
-fn of_interface(name: &str) -> Option<String> {
-    let line =
-        crate::program::output(&["ip", "-brief", "address", "show", "dev", name, "scope", "global"]).ok()?;
-    Some(line.split_whitespace().nth(2)?.split('/').next()?.to_owned())
+/// The same, but only IPv6 addresses.
+pub fn own_ipv6_addresses(given: &[String]) -> Result<Vec<String>, String> {
+    if given.is_empty() {
+        return match Vec::from_iter(all().into_iter().filter(IpAddr::is_ipv6))[..] {
+            [] => Err("this host has no global IPv6 address".to_owned()),
+            [one] => Ok(vec![one.to_string()]),
+            _ => Err("this host has several IPv6 addresses: choose one with -i".to_owned()),
+        };
+    }
+    let of_link = |link: &String| {
+        let found =
+            of_interface(link).into_iter().chain([link.clone()]).find(|it| it.parse::<Ipv6Addr>().is_ok());
+        own(Some(&found.ok_or_else(|| {
+            format!("'{link}' is neither an IPv6 address nor an interface with a global one")
+        })?))
+    };
+    given.iter().map(of_link).collect()
+}
+
+fn of_interface(name: &str) -> Vec<String> {
+    let line = crate::program::output(&["ip", "-brief", "address", "show", "dev", name, "scope", "global"]);
+    line.unwrap_or_default()
+        .split_whitespace()
+        .skip(2)
+        .filter_map(|it| it.split('/').next())
+        .map(str::to_owned)
+        .collect()
 }
 
 /// The given one if it is this host's; else that of its name, or the only one that it has.

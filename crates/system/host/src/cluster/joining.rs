@@ -1,17 +1,17 @@
 //! The commands that add a node to a cluster and remove one.
 
-use change::corosync::{self, Section};
+use change::corosync::Section;
 
 use super::members::{self, Newcomer};
 use super::preflight::{self, Looked, Problem, Weight};
 use super::setup::After;
-use super::{Command, Failure, Result, address, fetch, forget, names, qdevice, text};
+use super::{Command, Failure, Result, address, forget, names, qdevice};
 use crate::fleet::{self, Fleet, Trouble};
 use crate::identity::{Identity, host_name};
 use crate::invitation::Invitation;
 use crate::plan::{Action, Plan};
 use crate::wire::{Answer, Request, Shared};
-use crate::{Secret, now};
+use crate::{Secret, node_names, now};
 
 impl Command<'_> {
     /// Makes this host a node of the cluster that the invitation is from.
@@ -77,11 +77,10 @@ impl Command<'_> {
         let fleet = Fleet::open(self.places)?;
         let keeper = self.find_keeper(&fleet, &newcomer.name, newcomer.via.as_deref())?;
         let turn = self.take_turn(&fleet, &keeper, &newcomer.name)?;
-        let shared = fetch(&fleet, &keeper)?;
-        let old = text(&shared);
-        let conf = members::with(&old, newcomer)?;
-        let hosts = names(&conf)?;
-        let others = corosync::parse(&old)?.members().into_iter().filter(|it| it.name != newcomer.name);
+        let (old, shared) = self.fetch_conf(&fleet, &keeper)?;
+        let others = old.members().into_iter().filter(|it| it.name != newcomer.name);
+        let mut whole = members::with(old, newcomer)?;
+        let hosts = names(&whole);
         let others: Vec<String> = others.flat_map(|it| it.addresses).collect();
         let looked =
             self.look(&fleet, &hosts, [&newcomer.addresses[..], &others].concat(), self.skip_offline)?;
@@ -99,7 +98,6 @@ impl Command<'_> {
         }
         problems
             .extend(preflight::of_addresses(&looked, &[(newcomer.name.clone(), newcomer.addresses.clone())]));
-        let mut whole = corosync::parse(&conf)?;
         problems.extend(super::corosync2::problems(&looked, &whole));
         self.fit_tie_breaker(&mut whole, &looked);
         let conf = whole.to_string();
@@ -127,6 +125,7 @@ impl Command<'_> {
     }
 
     fn remove_node(&mut self, name: &str, clean_up: bool) -> Result<Plan> {
+        let name = &*node_names::meant_by(self.places, name);
         if crate::facts::nodes(self.places) == [name] {
             return Err(Failure::Other(format!(
                 "{name} is the last node: 'pcs cluster destroy' removes the cluster"
@@ -135,8 +134,12 @@ impl Command<'_> {
         let fleet = Fleet::open(self.places)?;
         let keeper = self.find_keeper(&fleet, name, None)?;
         let turn = self.take_turn(&fleet, &keeper, &fleet.identity().name)?;
-        let conf = text(&fetch(&fleet, &keeper)?);
-        let hosts = names(&conf)?;
+        let (mut whole, _) = self.fetch_conf(&fleet, &keeper)?;
+        let hosts = names(&whole);
+        whole.require_node_list()?;
+        let member = whole.members().into_iter().find(|it| it.name == name);
+        let node =
+            member.map_or_else(|| name.to_owned(), |it| node_names::in_cluster(self.places, &whole, &it));
         if !hosts.iter().any(|host| host == name) && fleet.identity().hosts().get(name).is_none() {
             return Err(Failure::Other(format!("there is no node '{name}' in the cluster")));
         }
@@ -152,11 +155,10 @@ impl Command<'_> {
             )])?,
             Ok(_) => {}
         }
-        let mut whole = corosync::parse(&conf)?;
         self.weigh(members::against_removal(name, &whole, &looked))?;
         whole.remove_member(name);
         self.fit_tie_breaker(&mut whole, &looked);
-        let mut plan = members::remove(name, &whole.to_string(), &looked, clean_up);
+        let mut plan = members::remove(name, &node, &whole.to_string(), &looked, clean_up);
         turn.renew_in(&mut plan);
         self.carry_out(&fleet, &plan)?;
         drop(turn);

@@ -21,15 +21,15 @@ pub struct Newcomer {
 }
 
 /// The configuration with the new node; as it is if an earlier attempt has added it already.
-pub fn with(conf: &str, newcomer: &Newcomer) -> Result<String, String> {
-    let mut whole = corosync::parse(conf)?;
+pub fn with(mut whole: corosync::Section, newcomer: &Newcomer) -> Result<corosync::Section, String> {
+    whole.require_node_list()?;
     let members = whole.members();
     let known = members.iter().find(|member| member.name == newcomer.name);
     if known.is_some_and(|member| member.addresses == newcomer.addresses) {
-        return Ok(conf.to_owned());
+        return Ok(whole);
     }
     whole.add_member(&newcomer.name, &newcomer.addresses)?;
-    Ok(whole.to_string())
+    Ok(whole)
 }
 
 /// What is still to be done on the new host and on the others (rule 6.6.1). Nothing starts before everybody knows the
@@ -145,7 +145,8 @@ pub fn against_removal(name: &str, conf: &corosync::Section, looked: &Looked) ->
 }
 
 /// What is to be done when a node goes (rule 6.6.2). `conf` is without it; `looked` has all hosts that answer.
-pub fn remove(name: &str, conf: &str, looked: &Looked, clean_up: bool) -> Plan {
+/// `name` is that of its host, and `node` that in the CIB.
+pub fn remove(name: &str, node: &str, conf: &str, looked: &Looked, clean_up: bool) -> Plan {
     let mut plan = Plan::default();
     if looked.contains_key(name) {
         plan.then(&[name.to_owned()], Request::Leave { alone: true });
@@ -153,7 +154,7 @@ pub fn remove(name: &str, conf: &str, looked: &Looked, clean_up: bool) -> Plan {
     let others: Vec<String> = looked.keys().filter(|host| *host != name).cloned().collect();
     spread(&mut plan, &others, &Secret::from(conf), looked);
     if let Some(running) = others.iter().find(|host| looked[*host].manager_runs) {
-        plan.then(std::slice::from_ref(running), Request::Forget { node: name.to_owned(), clean_up });
+        plan.then(std::slice::from_ref(running), Request::Forget { node: node.to_owned(), clean_up });
     }
     plan
 }
@@ -166,6 +167,10 @@ mod tests {
     use crate::facts::{Facts, NodeState};
 
     const CONF: &str = "nodelist {\n    node {\n        ring0_addr: 10.0.0.1\n        name: a\n        nodeid: 1\n    }\n}\n";
+
+    fn with(conf: &str, newcomer: &Newcomer) -> Result<String, String> {
+        Ok(super::with(corosync::parse(conf)?, newcomer)?.to_string())
+    }
 
     fn steps(plan: &Plan) -> Vec<String> {
         plan.steps.iter().map(ToString::to_string).collect()
@@ -219,7 +224,7 @@ mod tests {
             Newcomer { name: "b".to_owned(), addresses: vec!["10.0.0.2".to_owned()], ..Newcomer::default() };
         let both = with(CONF, &newcomer).unwrap();
         assert_eq!(
-            steps(&remove("b", CONF, &looked(&both), false)),
+            steps(&remove("b", "b", CONF, &looked(&both), false)),
             [
                 "b: stop the cluster and move its files aside",
                 "a: write corosync.conf",

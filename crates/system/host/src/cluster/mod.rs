@@ -14,18 +14,18 @@ mod turn;
 
 use std::fmt;
 
-use change::corosync::{self, Setup, Transport};
+use change::corosync::{self, Section, Setup, Transport};
 
 use crate::fleet::{self, Fleet, Trouble};
 use crate::identity::{Identity, host_name};
 use crate::plan::{Plan, Stopped, Voice};
 use crate::wire::{Answer, File, Request, Shared};
-use crate::{Places, now};
+use crate::{Places, node_names, now};
 
 use preflight::{Looked, Problem, Weight};
 use setup::{After, Draft};
 
-pub use address::{default_addresses, own_for_links as own_addresses};
+pub use address::{default_addresses, own_for_links as own_addresses, own_ipv6_addresses};
 
 pub use crate::operations::shared;
 pub(crate) use corosync2::KEY_NEEDS_STOP;
@@ -237,11 +237,30 @@ impl Command<'_> {
         if refused.is_empty() { Ok(()) } else { Err(Failure::Problems(refused)) }
     }
 
+    /// A node's `corosync.conf` with the names that it lacks, and all its shared files.
+    fn fetch_conf(&self, fleet: &Fleet, host: &str) -> Result<(Section, Shared)> {
+        let files = fetch(fleet, host)?;
+        let mut conf = corosync::parse(&text(&files))?;
+        if node_names::is_incomplete(&conf) {
+            // this host may be outside the cluster, and then has no CIB
+            let answer = fleet.ask(host, &Request::Check { addresses: Vec::new() });
+            if let Answer::Facts(facts) = answer.map_err(|trouble| format!("{host}: {trouble}"))? {
+                let (members, names) = (conf.members(), facts.cluster.unwrap_or_default().nodes);
+                let place = |member: &_| {
+                    members.iter().position(|it| it == member).filter(|_| names.len() == members.len())
+                };
+                conf.identify(|member| Some(names[place(member)?].clone()).filter(|it| *it != member.name));
+            }
+            node_names::complete(self.places, &mut conf);
+        }
+        Ok((conf, files))
+    }
+
     /// The first node that answers, other than `except`, of the cluster of host `via` or else of this one. All hosts find the
     /// same one, so it can keep the turn.
     fn find_keeper(&mut self, fleet: &Fleet, except: &str, via: Option<&str>) -> Result<String> {
         let mut hosts = match via {
-            Some(via) => names(&text(&fetch(fleet, fleet.identity().hosts().find(via).unwrap_or(via))?))?,
+            Some(via) => names(&self.fetch_conf(fleet, fleet.identity().hosts().find(via).unwrap_or(via))?.0),
             None => crate::facts::nodes(self.places),
         };
         if hosts.is_empty() {
@@ -285,8 +304,8 @@ pub fn text(shared: &Shared) -> String {
         .unwrap_or_default()
 }
 
-fn names(conf: &str) -> Result<Vec<String>> {
-    Ok(corosync::parse(conf)?.members().into_iter().map(|member| member.name).collect())
+fn names(conf: &Section) -> Vec<String> {
+    conf.members().into_iter().map(|member| member.name).collect()
 }
 
 /// Takes a host out of the known ones, here and on all others.

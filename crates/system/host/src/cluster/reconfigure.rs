@@ -8,7 +8,7 @@ use super::{Command, Failure, Result, corosync2, members, names, qdevice, setup,
 use crate::fleet::Fleet;
 use crate::plan::Plan;
 use crate::wire::{File, Job, Request, Shared};
-use crate::{Secret, facts, program, secrets};
+use crate::{Secret, facts, node_names, program, secrets};
 
 pub type Edit<'e> = &'e dyn Fn(&mut Section) -> std::result::Result<(), String>;
 
@@ -129,7 +129,8 @@ impl Command<'_> {
     pub(super) fn prepare(&mut self, edit: Edit) -> Result<Change> {
         let fleet = Fleet::open(self.places)?;
         let (own, nodes) = (text(&shared(self.places)?), self.nodes()?);
-        let old = corosync::parse(&own)?;
+        let mut old = corosync::parse(&own)?;
+        node_names::complete(self.places, &mut old);
         let mut new = old.clone();
         edit(&mut new)?;
         let members: Vec<(String, Vec<String>)> =
@@ -157,9 +158,12 @@ impl Command<'_> {
 
     /// The nodes of this host's cluster.
     pub fn nodes(&self) -> Result<Vec<String>> {
-        Some(facts::nodes(self.places))
-            .filter(|nodes| !nodes.is_empty())
-            .ok_or_else(|| "this host is not in a cluster".to_owned().into())
+        let nodes = facts::nodes(self.places);
+        if !nodes.is_empty() {
+            return Ok(nodes);
+        }
+        let lacks_list = self.places.read_corosync_conf().is_ok_and(|conf| !conf.has_node_list());
+        Err(if lacks_list { node_names::UNKNOWN } else { "this host is not in a cluster" }.to_owned().into())
     }
 
     pub(super) fn require_stopped(&mut self, looked: &Looked) -> Result<()> {
@@ -205,7 +209,9 @@ impl Command<'_> {
     /// Puts saved files back on all nodes that they name.
     pub fn put_back(&mut self, shared: &Shared, cib: Secret) -> Result<Plan> {
         let fleet = Fleet::open(self.places)?;
-        let hosts = names(&text(shared))?;
+        let mut conf = corosync::parse(&text(shared))?;
+        node_names::complete_from(self.places, &mut conf, &String::from_utf8_lossy(cib.bytes()));
+        let hosts = names(&conf);
         if hosts.is_empty() {
             return Err(Failure::Other("no nodes found in the backup".to_owned()));
         }

@@ -258,6 +258,7 @@ const NET: Group = Group {
         ("port", Takes::Port),
         // the ids of the nodes, too
         ("tie_breaker", Takes::Words(&["highest", "lowest"])),
+        ("tls", Takes::Words(&["off", "on", "required"])),
     ],
 };
 
