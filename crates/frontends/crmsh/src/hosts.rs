@@ -73,10 +73,13 @@ impl Call<'_> {
     /// The named nodes, else all.
     pub fn nodes(&self) -> Result<Vec<String>, Trouble> {
         let all = self.with(|command| command.nodes())?;
-        match self.given.words.iter().find(|name| !all.contains(name)) {
+        let named = Vec::from_iter(
+            self.given.words.iter().map(|it| host::node_names::meant_by(&Places::system(), it)),
+        );
+        match named.iter().find(|name| !all.contains(name)) {
             Some(name) => Err(Trouble::new(format!("Node '{name}' is not a member of the cluster"))),
-            None if self.given.words.is_empty() => Ok(all),
-            None => Ok(self.given.words.clone()),
+            None if named.is_empty() => Ok(all),
+            None => Ok(named),
         }
     }
 
@@ -104,4 +107,14 @@ impl Voice for Progress<'_> {
     fn warn(&mut self, host: &str, text: &str) {
         self.0.warning(format!("{host}: {text}"));
     }
+}
+
+/// Runs another command of this program, or shows it.
+pub fn step(call: &Call, command: &str, values: &[&str]) -> Done {
+    let words: Vec<&str> = command.split(' ').chain(values.iter().copied()).collect();
+    if call.is_dry() {
+        println!("  systole {}", Vec::from_iter(words.iter().map(|it| api::shell_word(it))).join(" "));
+        return Ok(());
+    }
+    crate::levels::ended(crate::own::run(words[0], &words[1..]))
 }

@@ -15,6 +15,7 @@ mod constraint;
 mod daemons;
 mod defaults;
 mod describe;
+mod description;
 mod disable;
 mod failures;
 mod given;
@@ -40,6 +41,7 @@ mod rule;
 mod rule_text;
 mod sbd;
 mod scsi;
+mod secrets;
 mod show;
 mod stonith;
 pub mod syntax;
@@ -141,6 +143,7 @@ fn asked_for(options: &Options, words: &[String]) -> Option<String> {
 
 fn check_format(options: &Options) -> Result<()> {
     match options.output_format.as_deref() {
+        Some("cmd" | "json") if options.flag("--show-secrets") => Err("'--show-secrets' is supported only with '--output-format=text'".into()),
         None | Some("cmd" | "json" | "text") => Ok(()),
         Some(other) => Err(format!(
             "Unknown value '{other}' for '--output-format' option. Supported values are: 'cmd', 'json', 'text'"

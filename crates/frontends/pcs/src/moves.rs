@@ -76,6 +76,27 @@ fn check(configuration: &Configuration, id: &str, way: Way, promoted: bool) -> R
     edit.report(configuration, &mut told).map(|()| told)
 }
 
+/// As since pcs 0.11.7, a whole clone or bundle can move if it has one instance.
+fn check_movable(configuration: &Configuration, id: &str, promoted: bool) -> Result<Told> {
+    let is_plain = |it: &xml::NodeId| {
+        matches!(configuration.name(*it), "clone" | "bundle")
+            && !change::clones::is_promotable(configuration, *it)
+    };
+    let Some(whole) = configuration.resource(id).filter(|it| !promoted && is_plain(it)) else {
+        return check(configuration, id, Way::Prefer, promoted);
+    };
+    let is_single = configuration.name(whole) == "bundle"
+        || configuration.meta(whole, "clone-max").as_deref() == Some("1");
+    match Outlook::current(&configuration.document)?.active_on(id).len() {
+        0 if !is_single => check(configuration, id, Way::Prefer, promoted),
+        0 | 1 => Ok(Told::default()),
+        _ => Err(Failure::from(format!(
+            "more than one instance of resource '{id}' is running, thus the resource cannot be moved"
+        ))
+        .with_hint(format!("'pcs resource ban {id} NODE' moves the instance on that node away"))),
+    }
+}
+
 fn print(told: Told) {
     told.stderr.iter().for_each(|line| eprintln!("{line}"));
 }
@@ -160,7 +181,7 @@ pub(crate) fn move_with_constraint(context: &Context<'_>, words: &[&str]) -> Res
     let (session, options) = (&mut context.session_for_change()?, context.options);
     let configuration = Configuration::new(session.cib()?);
     let promoted = only_promoted(options);
-    print(check(&configuration, id, Way::Prefer, promoted)?);
+    print(check_movable(&configuration, id, promoted)?);
     let target = Target::read(words)?;
     refuse_move_to_itself(&configuration, id, target.node, promoted)?;
     let wish = wish(&configuration, id, &target, Way::Prefer, promoted)?;
@@ -190,7 +211,7 @@ pub(crate) fn move_resource(context: &Context<'_>, words: &[&str]) -> Result<Exi
     }
     let configuration = Configuration::new(session.cib()?);
     let promoted = only_promoted(options);
-    print(check(&configuration, id, Way::Prefer, promoted)?);
+    print(check_movable(&configuration, id, promoted)?);
     let target = Target::read(words)?;
     if target.until.is_some() {
         return Err(

@@ -47,7 +47,7 @@ impl Options {
     }
 }
 
-const FLAGS: [&str; 42] = [
+const FLAGS: [&str; 44] = [
     "--help",
     "--version",
     "--fullhelp",
@@ -83,6 +83,8 @@ const FLAGS: [&str; 42] = [
     "--safe",
     "--brief",
     "--no-strict",
+    "--no-stop",
+    "--show-secrets",
     "--no-cluster-uuid",
     "--no-keys-sync",
     "--pacemaker",

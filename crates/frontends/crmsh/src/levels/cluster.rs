@@ -92,7 +92,7 @@ pub const COMMANDS: &[Command] = &[
         "do not start the cluster's services at boot",
         services,
     ),
-    command("health", Reads, &[], "", 0, "check the hosts and the cluster", health),
+    command("health", Reads, &[], "[sbd] [OPTIONS…]", 0, "check the hosts and the cluster", health),
     command(
         "run",
         ChangesHost,
@@ -180,7 +180,23 @@ fn rename(shell: &mut Shell, given: &Given<'_>) -> Done {
     })
 }
 
-fn health(_: &mut Shell, _: &Given<'_>) -> Done {
+fn health(_: &mut Shell, given: &Given<'_>) -> Done {
+    let words = given.texts();
+    let refusal = match words[..] {
+        [] | ["sbd"] => None,
+        _ if words.contains(&"hawk2") => Some(
+            "Hawk is not supported, because its server needs Pacemaker's libraries: for the web console, run 'systemctl enable --now systole-console'",
+        ),
+        _ if words.contains(&"sles16") => {
+            Some("the check for SLES 16 is about SUSE's packages: run it with SUSE's crmsh")
+        }
+        _ => {
+            Some("it takes only 'sbd', and changes nothing: 'systole doctor' prints the fix for each finding")
+        }
+    };
+    if let Some(reason) = refusal {
+        return Err(Trouble::new(reason));
+    }
     let hosts = crate::own::run("host", &[]);
     println!();
     ended(hosts.max(crate::own::run("doctor", &[])))

@@ -12,6 +12,7 @@ mod options;
 mod ra;
 mod resource;
 mod root;
+mod sbd;
 mod script;
 mod site;
 mod template;
@@ -105,6 +106,7 @@ const LEVELS: &[Level] = &[
         commands: corosync::COMMANDS,
         below: &[LINK],
     },
+    level("sbd", "fencing by watchdog or shared disk", sbd::COMMANDS),
     level("options", "settings of this shell", options::COMMANDS),
 ];
 const RA: Level = level("ra", "agents", ra::COMMANDS);

@@ -2,6 +2,7 @@
 
 mod file;
 pub mod hosts;
+mod state;
 
 use std::io::Write;
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};

@@ -39,7 +39,11 @@ impl Context<'_> {
             );
         }
         let mut session = self.session()?;
-        let configuration = Configuration::new(session.cib()?);
+        let mut configuration = Configuration::new(session.cib()?);
+        if self.options.flag("--show-secrets") {
+            let resources = configuration.section("resources");
+            crate::secrets::reveal(&mut configuration, resources.as_slice());
+        }
         let corosync = match hosts::configuration(self.options) {
             named if self.options.corosync_conf.is_some() => Some(named?),
             // another daemon, such as a demo's, does not use this host's file

@@ -36,7 +36,13 @@ impl Context<'_> {
             let mut configuration = Configuration::new(session.cib()?);
             guarded = commands::service_guard::guarded_units(&configuration, ids);
             print_told(&self.checked(tried, &mut configuration, true)?);
-            live::stop_before_delete(&mut session, ids, self.options.force)?;
+            if self.options.flag("--no-stop") {
+                eprintln!(
+                    "Warning: Resources are not stopped before their deletion, which may leave orphaned resources"
+                );
+            } else {
+                live::stop_before_delete(&mut session, ids, self.options.force)?;
+            }
         }
         let told = session
             .edit("pcs", |configuration: &mut Configuration| resources::delete(configuration, ids, family))?;
@@ -57,14 +63,18 @@ impl Context<'_> {
         let with_expired = self.options.flag("--all") || self.options.flag("--no-expire-check");
         let elements = part.elements(&configuration, with_expired);
         match self.options.output_format.as_deref() {
-            Some("cmd") => crate::print_verbatim(&recreate::some(&configuration, &elements)),
+            Some("cmd") => crate::print_verbatim(&part.commands(&configuration, &elements)),
             Some("json") => crate::print_verbatim(&[part.object(&configuration, &elements).to_string()]),
             _ => print_lines(&text),
         }
     }
 
     pub(crate) fn show_resources(&self, ids: &[String], fence_devices: bool) -> Result<ExitCode> {
-        let configuration = self.configuration()?;
+        let mut configuration = self.configuration()?;
+        if self.options.flag("--show-secrets") {
+            let shown = show::chosen(&configuration, ids, fence_devices);
+            crate::secrets::reveal(&mut configuration, &shown);
+        }
         let what = if fence_devices { "stonith device" } else { "resource" };
         let mut missing = false;
         for id in ids {

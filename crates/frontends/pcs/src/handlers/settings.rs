@@ -60,8 +60,12 @@ impl Context<'_> {
         edit: impl Fn(&mut Configuration) -> Result<Told>,
     ) -> Result<ExitCode> {
         let (node, name) = (words.first().map(String::as_str), self.options.value("name"));
+        let is_export = self.options.output_format.as_deref().is_some_and(|format| format != "text");
         match words {
-            [] | [_] => print_lines(&listing::nodes(&self.configuration()?, tag, node, name)?),
+            _ if is_export && (node.is_some() || name.is_some()) => {
+                Err("filtering is not supported with --output-format=cmd|json".into())
+            }
+            [] | [_] => self.list(Part::Nodes(tag), |it| listing::nodes(it, tag, node, name)),
             _ if name.is_some() => Err(Failure::words()),
             _ => self.change(edit),
         }

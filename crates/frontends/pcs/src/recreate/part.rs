@@ -18,6 +18,8 @@ pub enum Part<'a> {
     /// These, or all.
     Tags(&'a [&'a str]),
     Alerts,
+    /// With the tag of the sets that are meant.
+    Nodes(&'a str),
 }
 
 impl Part<'_> {
@@ -30,6 +32,7 @@ impl Part<'_> {
             Part::Levels => "fencing-topology",
             Part::Tags(_) => "tags",
             Part::Alerts => "alerts",
+            Part::Nodes(_) => "nodes",
         });
         let is_meant = |it: &Element<'_>| match self {
             Part::Constraints(Some(family)) => it.name() == family.tag(),
@@ -48,6 +51,18 @@ impl Part<'_> {
         listed
     }
 
+    /// The commands that recreate these elements.
+    pub fn commands(self, configuration: &Configuration, elements: &[NodeId]) -> Vec<String> {
+        let Part::Nodes(tag) = self else { return super::some(configuration, elements) };
+        let mut reduced = configuration.clone();
+        for set in elements.iter().flat_map(|node| configuration.children(*node)) {
+            if configuration.name(set) != tag {
+                reduced.document.remove(set);
+            }
+        }
+        super::some(&reduced, elements)
+    }
+
     /// These elements of it as one object.
     pub fn object(self, configuration: &Configuration, elements: &[NodeId]) -> Value {
         let reader = Reader { configuration };
@@ -60,6 +75,7 @@ impl Part<'_> {
             Part::Levels => "target_node target_regex target_attribute",
             Part::Tags(_) => "tags",
             Part::Alerts => "alerts",
+            Part::Nodes(_) => "nodes",
         };
         let mut object: Value = lists.split(' ').map(|name| (name, json!([]))).collect();
         for it in elements.iter().map(|element| configuration.document.element(*element)) {
@@ -70,6 +86,7 @@ impl Part<'_> {
                 Part::Levels => reader.level(it),
                 Part::Tags(_) => (lists.to_owned(), json!({"id": it.attr("id"), "idref_list": ids(it)})),
                 Part::Alerts => (lists.to_owned(), reader.alert(it)),
+                Part::Nodes(_) => (lists.to_owned(), reader.node(it)),
             };
             if let Some(list) = object.get_mut(list).and_then(Value::as_array_mut) {
                 list.push(value);
@@ -154,6 +171,14 @@ impl Reader<'_> {
         let mut value = self.fields(it, &format!("id {target} index"));
         value["devices"] = it.attr("devices").unwrap_or_default().split(',').collect();
         (list.to_owned(), value)
+    }
+
+    fn node(&self, it: Element<'_>) -> Value {
+        let mut value = self.fields(it, "id uname description score type");
+        for tag in ["instance_attributes", "utilization"] {
+            value[tag] = json!(self.sets(it.id(), tag));
+        }
+        value
     }
 
     fn alert(&self, it: Element<'_>) -> Value {

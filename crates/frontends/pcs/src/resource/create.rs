@@ -19,6 +19,8 @@ pub struct Typed {
     operations: Vec<Operation>,
     meta: Vec<(String, String)>,
     parent: Option<Parent>,
+    /// `meta` follows `clone` or `promotable`, where pcs 0.11 and 0.12 read it differently.
+    has_ambiguous_meta: bool,
 }
 
 impl Typed {
@@ -37,6 +39,8 @@ impl Typed {
             Family::Resource => &crate::older::KEYWORDS,
             Family::Stonith => &["op", "meta"],
         };
+        let mut of_clone = words.iter().skip_while(|word| *word != "clone" && *word != "promotable");
+        let has_ambiguous_meta = !options.flag("--future") && of_clone.any(|word| word == "meta");
         let words = &if family == Family::Resource {
             crate::older::clone_keywords(words, options, is_parameter)
         } else {
@@ -63,6 +67,7 @@ impl Typed {
                 .collect::<Result<Vec<_>>>()?
                 .concat(),
             parent: None,
+            has_ambiguous_meta,
         };
         let has = |keyword: &str| parts.iter().any(|(known, _)| *known == keyword);
         let mut parents = Vec::new();
@@ -147,7 +152,12 @@ fn make(
     family: Family,
     told: &mut Told,
 ) -> Result<()> {
-    let Typed { parameters, operations, meta, parent } = typed;
+    let Typed { parameters, operations, meta, parent, has_ambiguous_meta } = typed;
+    if has_ambiguous_meta {
+        told.deprecate(format!(
+            "'meta' after 'clone' or 'promotable' sets meta attributes of the primitive '{id}', as in pcs 0.11. To set those of the clone, as pcs 0.12 does, add --future. Otherwise, put 'meta' before the keyword."
+        ));
+    }
     if let (Family::Stonith, Some(Parent::Group { .. })) = (family, &parent) {
         told.deprecate(
             "Option to group stonith resource is deprecated and will be removed in a future release.",

@@ -280,10 +280,15 @@ impl<'a> Edit<'a> {
                 format!("when specifying --promoted you must use the promotable clone id{clone}")
             }
             MoveOfInstances { container } => match configuration.resource(container) {
-                Some(it) if configuration.name(it) == "bundle" => "cannot move bundle resources".into(),
+                Some(it) if configuration.name(it) == "bundle" => {
+                    format!("to move a bundled resource you must use the bundle id ({container})")
+                }
                 Some(it) if change::clones::is_promotable(configuration, it) => format!(
                     "to move promotable clone resources you must use the promotable clone id ({container})"
                 ),
+                _ if container != id => {
+                    format!("to move clone resources you must use the clone id ({container})")
+                }
                 _ => "cannot move cloned resources".into(),
             },
             NodeNameTaken { .. } | SharedAddress { .. } => format!("{id}: {finding}"),

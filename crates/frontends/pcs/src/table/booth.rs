@@ -57,7 +57,7 @@ const COMMANDS: &[Command] = &[
             "pcs booth create ip 192.0.2.10",
         )]),
     command("delete|remove", 0..=0, ChangesCib, |pcs, _| pcs.remove_booth())
-        .with_options("-f --force --name")
+        .with_options("-f --force --no-stop --future --name")
         .with_help(&[
             help("delete", "Removes Booth from the cluster.", "pcs booth delete"),
             help("remove", "The same as 'delete'.", "pcs booth remove"),
@@ -83,6 +83,27 @@ const COMMANDS: &[Command] = &[
         "Revokes a ticket.",
         "pcs booth ticket revoke web",
     )]),
+    command("ticket standby", 1..=1, ActsOnCluster, |pcs, args| done(pcs.set_ticket_standby(&args[0], true)))
+        .with_help(&[help(
+            "ticket standby <ticket>",
+            "Stops or demotes the ticket's resources at this site, without their loss policy.",
+            "pcs booth ticket standby web",
+        )]),
+    command("ticket unstandby", 1..=1, ActsOnCluster, |pcs, args| {
+        done(pcs.set_ticket_standby(&args[0], false))
+    })
+    .with_help(&[help(
+        "ticket unstandby <ticket>",
+        "Ends a ticket's standby at this site.",
+        "pcs booth ticket unstandby web",
+    )]),
+    command("ticket cleanup", 0..=1, ActsOnCluster, |pcs, args| done(pcs.clean_up_tickets(first(args))))
+        .with_options("--name")
+        .with_help(&[help(
+            "ticket cleanup [<ticket>]",
+            "Removes a ticket from this site's CIB, or all that Booth's configuration no longer has.",
+            "pcs booth ticket cleanup web",
+        )]),
     command("status", 0..=0, ReadsHost, |pcs, _| printed(&booth::status(pcs.options)?))
         .with_options("--name")
         .with_help(&[help("status", "State of Booth on this host.", "pcs booth status")]),

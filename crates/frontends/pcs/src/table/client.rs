@@ -16,8 +16,9 @@ pub const GROUP: Group = Group {
 };
 
 const COMMANDS: &[Command] = &[command("local-auth", 0..=1, Local, |_, _| Err(hosts::NO_LOCAL_AUTH.into()))
+    .with_options("--username --password --request-timeout")
     .with_help(&[help(
         "local-auth [<pcsd-port>] [-u <username>] [-p <password>]",
-        "Lets this user administer this host.",
+        "Not supported: add the user to the group haclient, and use sudo for commands that change hosts.",
         "pcs client local-auth",
     )])];

@@ -244,7 +244,8 @@ const COMMANDS: &[Command] = &[
     command("node delete-remote|remove-remote", 1..=1, ChangesHost, |pcs, args| {
         pcs.remove_hosts(|cib| remote_nodes::remove_remote(cib, &args[0], pcs.options))
     })
-    .with_options("-f --force --corosync_conf --skip-offline --request-timeout")
+    // the connection is never stopped first
+    .with_options("-f --force --no-stop --future --corosync_conf --skip-offline --request-timeout")
     .on_file_with("-f")
     .with_help(&[
         help(

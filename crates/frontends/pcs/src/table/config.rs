@@ -17,9 +17,9 @@ pub const GROUP: Group = Group {
 
 const COMMANDS: &[Command] = &[
     command("[show]", 0..=0, Reads, |pcs, _| pcs.config())
-        .with_options("-f --corosync_conf --output-format")
+        .with_options("-f --corosync_conf --show-secrets --output-format")
         .with_help(&[help(
-            "[show] [--output-format text|cmd]",
+            "[show] [--show-secrets] [--output-format text|cmd]",
             "Everything that is configured; 'cmd' prints the commands that recreate it.",
             "pcs config show --output-format=cmd",
         )]),

@@ -4,6 +4,7 @@
 mod acl;
 mod alert;
 mod booth;
+mod cib;
 mod client;
 mod cluster;
 mod config;
@@ -49,6 +50,7 @@ pub static GROUPS: &[Group] = &[
     client::GROUP,
     dr::GROUP,
     tag::GROUP,
+    cib::GROUP,
 ];
 
 /// The commands that have the same first word.

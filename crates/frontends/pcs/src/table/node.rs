@@ -21,9 +21,9 @@ const COMMANDS: &[Command] = &[
             property::node_attribute(cib, args, pcs.options.force)
         })
     })
-    .with_options("-f --force --wait --name")
+    .with_options("-f --force --wait --name --output-format")
     .with_help(&[help(
-        "attribute [[<node>] [--name <name>] | <node> <name>=<value> ...]",
+        "attribute [[<node>] [--name <name>] | <node> <name>=<value> ...] [--output-format text|cmd|json]",
         "Node attributes, which rules and agents can use. A name without a value is removed.",
         "pcs node attribute node1 rack=left",
     )]),
@@ -58,9 +58,9 @@ const COMMANDS: &[Command] = &[
     command("utilization", 0..=ANY, ChangesCib, |pcs, args| {
         pcs.node_values("utilization", args, |cib| property::node_utilization(cib, args))
     })
-    .with_options("-f --force --wait --name")
+    .with_options("-f --force --wait --name --output-format")
     .with_help(&[help(
-        "utilization [[<node>] [--name <name>] | <node> <name>=<value> ...]",
+        "utilization [[<node>] [--name <name>] | <node> <name>=<value> ...] [--output-format text|cmd|json]",
         "Shows or sets a node's capacity.",
         "pcs node utilization node1 memory=16384",
     )]),

@@ -32,9 +32,9 @@ const COMMANDS: &[Command] = &[
             "pcs resource status web",
         )]),
     command("config", 0..=ANY, Reads, |pcs, args| pcs.show_resources(args, false))
-        .with_options("-f --output-format")
+        .with_options("-f --show-secrets --output-format")
         .with_help(&[help(
-            "config [<resource id>...] [--output-format text|cmd|json]",
+            "config [<resource id>...] [--show-secrets] [--output-format text|cmd|json]",
             "How resources are configured; 'cmd' prints the commands that recreate them.",
             "pcs resource config web --output-format=cmd",
         )]),
@@ -54,6 +54,9 @@ const COMMANDS: &[Command] = &[
         "Parameters and operations of an agent.",
         "pcs resource describe ocf:heartbeat:IPaddr2",
     )]),
+    command("description", 1..=2, ChangesCib, |pcs, args| pcs.description(&args[0], first(&args[1..])))
+        .with_options("-f")
+        .with_help(&[help("description <resource id> [<text>]", "Shows or sets the description. An empty text removes it.", "pcs resource description web 'Rack 4'")]),
     command("create", 2..=ANY, ChangesCib, |pcs, args| pcs.create(args, Family::Resource))
         .with_options(
             "-f --force --wait --disabled --no-default-ops --group --before --after --clone --master \
@@ -71,15 +74,16 @@ const COMMANDS: &[Command] = &[
              interval=30s",
         )]),
     command("delete|remove", 1..=ANY, ChangesCib, |pcs, args| pcs.delete_resources(args, Family::Resource))
-        .with_options("-f --force")
+        .with_options("-f --force --no-stop --future")
         .with_help(&[
             help(
-                "delete <resource id | group id | bundle id | clone id>...",
-                "Stops a resource and removes it with the constraints that name it.",
+                "delete <resource id | group id | bundle id | clone id>... [--no-stop]",
+                "Stops a resource and removes it with the constraints that name it. '--no-stop' removes it at \
+                 once; the cluster then treats it as an orphan.",
                 "pcs resource delete web",
             ),
             help(
-                "remove <resource id | group id | bundle id | clone id>...",
+                "remove <resource id | group id | bundle id | clone id>... [--no-stop]",
                 "The same as 'delete'.",
                 "pcs resource remove web",
             ),

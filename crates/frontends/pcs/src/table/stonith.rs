@@ -29,9 +29,9 @@ const COMMANDS: &[Command] = &[
             "pcs stonith",
         )]),
     command("config", 0..=ANY, Reads, |pcs, args| pcs.show_resources(args, true))
-        .with_options("-f --output-format")
+        .with_options("-f --show-secrets --output-format")
         .with_help(&[help(
-            "config [<stonith id>]... [--output-format text|cmd|json]",
+            "config [<stonith id>]... [--show-secrets] [--output-format text|cmd|json]",
             "How fence devices are configured.",
             "pcs stonith config power-1",
         )]),
@@ -51,6 +51,9 @@ const COMMANDS: &[Command] = &[
         "Parameters of a fence agent.",
         "pcs stonith describe fence_ipmilan",
     )]),
+    command("description", 1..=2, ChangesCib, |pcs, args| pcs.description(&args[0], first(&args[1..])))
+        .with_options("-f")
+        .with_help(&[help("description <stonith id> [<text>]", "Shows or sets the description. An empty text removes it.", "pcs stonith description power-1 'Rack 4'")]),
     command("create", 2..=ANY, ChangesCib, |pcs, args| pcs.create(args, Family::Stonith))
         .with_options(
             "-f --force --wait --disabled --no-default-ops --group --before --after \
@@ -82,10 +85,10 @@ const COMMANDS: &[Command] = &[
         "pcs stonith update-scsi-devices disks add /dev/disk/by-id/wwn-0x6001",
     )]),
     command("delete|remove", 1..=ANY, ChangesCib, |pcs, args| pcs.delete_resources(args, Family::Stonith))
-        .with_options("-f --force")
+        .with_options("-f --force --no-stop --future")
         .with_help(&[
-            help("delete <stonith id>...", "Removes a fence device.", "pcs stonith delete power-1"),
-            help("remove <stonith id>...", "The same as 'delete'.", "pcs stonith remove power-1"),
+            help("delete <stonith id>... [--no-stop]", "Removes a fence device.", "pcs stonith delete power-1"),
+            help("remove <stonith id>... [--no-stop]", "The same as 'delete'.", "pcs stonith remove power-1"),
         ]),
     command("op add", 2..=ANY, ChangesCib, |pcs, args| {
         pcs.change(|cib| resource::operation(cib, "add", args, Family::Stonith, pcs.options.force))

@@ -24,7 +24,8 @@ pub const COMMANDS: &[Command] = &[
 ];
 
 fn show(_: &mut Shell, _: &Given<'_>) -> Done {
-    let conf = change::corosync::parse(&super::text()?).map_err(Trouble::new)?;
+    let mut conf = change::corosync::parse(&super::text()?).map_err(Trouble::new)?;
+    host::node_names::complete(&host::Places::system(), &mut conf);
     for (at, link) in conf.links().into_iter().enumerate() {
         println!("Link {link}:\n  Nodes:");
         for member in conf.members() {
