@@ -42,7 +42,8 @@ fi
 
 %postun
 link=/etc/systemd/system/multi-user.target.wants/%{unit}
-[ -e $link ] || rm -f $link
+# on the way back, zypper replaces the stand-ins with Pacemaker only after this
+[ -e $link ] || [ -d /usr/share/systole-stand-ins ] || rm -f $link
 # guards of units, whose target has gone with the package
 find /etc/systemd/system -name zz-systole-guard.conf -xtype l -delete 2>/dev/null || true
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :

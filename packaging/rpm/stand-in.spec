@@ -7,4 +7,9 @@ Requires(pre): systole-manager
 %description
 %{summary}.
 
+%install
+mkdir -p %{buildroot}/usr/share/systole-stand-ins
+
 %files
+# by this, the removal of Systole knows that the distribution's package follows
+%dir /usr/share/systole-stand-ins
