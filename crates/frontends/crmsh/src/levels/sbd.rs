@@ -29,7 +29,8 @@ pub const COMMANDS: &[Command] = &[
 ];
 
 const NO_CHANGE: &str = "only 'show' is supported, because a node that still has the old timeouts could outlive its fencing. \
-    Without disks, run 'systole fence setup watchdog SBD_WATCHDOG_TIMEOUT=SECONDS watchdog=DEVICE --restart'; \
+    Without disks, run 'pcs property set stonith-watchdog-timeout=0', then \
+    'systole fence setup watchdog SBD_WATCHDOG_TIMEOUT=SECONDS watchdog=DEVICE --restart'; \
     with disks, see 'Changing disks or timeouts' in docs/guides/sbd.md";
 
 const PURGE: Table = Table {
