@@ -37,9 +37,13 @@ corosync-qdevice corosync-qnetd
 /// More for machines with Pacemaker: its clients.
 const CLIENTS: &str = "crmsh booth-pacemaker resource-agents-paf prometheus-hacluster-exporter
 firewalld netbase
+pcs-snmp
 fence-agents
 ansible-core python3-apt
 ";
+
+/// Programs whose reports are compared on both managers.
+const MONITORING: &str = "pcp sosreport prometheus-hacluster-exporter\n";
 
 /// For the tests of Debian's services.
 const SERVICES: &str = "--reinstall apache2 nginx haproxy postgresql mariadb-server redis-server postfix bind9 bind9-host samba \
@@ -94,8 +98,11 @@ fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
     let wanted = match kind {
         Kind::Fresh => format!("{STORE}{NEIGHBOURS}\n"),
         Kind::Debian13 => format!("{STORE}{NEIGHBOURS}\niptables\n"),
-        Kind::Pacemaker => format!("{STORE}{NEIGHBOURS}\n{CLIENTS}"),
-        Kind::PacemakerOf(_) => "--reinstall pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs\n".to_owned(),
+        Kind::Pacemaker => format!("{STORE}{NEIGHBOURS}\n{CLIENTS}{MONITORING}"),
+        Kind::PacemakerOf(suite) => {
+            let more = if suite == "trixie" { MONITORING } else { "" };
+            format!("--reinstall pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs\n{more}")
+        }
         // the rest was copied with the fresh tree
         Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\n".to_owned(),
         Kind::Database(_) => "resource-agents-paf iptables\n".to_owned(),

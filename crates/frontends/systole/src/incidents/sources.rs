@@ -76,14 +76,16 @@ fn of_cluster(period: &RangeInclusive<u64>) -> Result<(Past, Option<Client>), Pr
         }
         Ok(mut source) => {
             let mut client = Client::connect(Client::default_socket())?;
-            let mut past = Past::of_events(
-                Client::connect(Client::default_socket())?.past_events()?.0,
-                Some(&source.document),
-                now,
-            );
-            past.context.detection_ms = client.status()?.failover.map(|it| it.token_ms + it.consensus_ms);
-            past.context.changes =
-                source.session().map(commands::Session::history).unwrap_or_default().into();
+            let context = view::incidents::Context {
+                end_ms: now,
+                detection_ms: client.status()?.failover.map(|it| it.token_ms + it.consensus_ms),
+                changes: source.session().map(commands::Session::history).unwrap_or_default().into(),
+                ..Default::default()
+            };
+            let all = Client::connect(Client::default_socket())?.cluster_events()?;
+            let mut past = Past::of_events_in(context, &all.events, Some(&source.document));
+            past.unknown
+                .extend(all.missing.iter().map(|it| format!("the record of {}: {}", it.node, it.reason)));
             Ok((past, Some(client)))
         }
         // a fenced host may have come back without its cluster manager
