@@ -17,7 +17,9 @@ impl Grader<'_> {
         for said in items(&status["services"]) {
             let Some(service) = self.truth.service(text(&said["id"])) else { continue };
             let state = text(&said["state"]);
-            if state == "up" || status["level"] == "ok" && state != "disabled" {
+            if said["monitored"] == false {
+                self.grades.unknown += 1;
+            } else if state == "up" || status["level"] == "ok" && state != "disabled" {
                 let fault = self.lacks_copy(service, time).or_else(|| self.lacks_answers(service, time));
                 let fault = fault.or_else(|| runs_twice(service, time));
                 self.judge_up(node, "status", service, fault);
@@ -33,7 +35,9 @@ impl Grader<'_> {
         let has_problems =
             metrics.lines().any(|it| it.starts_with("systole_problems ") && !it.ends_with(" 0"));
         let up = metrics.lines().filter_map(|it| it.strip_prefix(SERVICE_UP)?.strip_suffix("\"} 1"));
-        for service in up.filter_map(|id| self.truth.service(id)) {
+        let is_monitored =
+            |id: &&str| !metrics.contains(&format!("systole_service_monitored{{service=\"{id}\"}} 0"));
+        for service in up.filter(is_monitored).filter_map(|id| self.truth.service(id)) {
             let twice = runs_twice(service, time).filter(|_| !has_problems);
             self.judge_up(node, "the metrics", service, self.lacks_copy(service, time).or(twice));
         }

@@ -111,8 +111,12 @@ pub fn unreachable() -> String {
 
 fn services(page: &mut Page, health: &Health) {
     page.metric("service_up");
-    for it in health.services.iter().filter(|it| it.should_run() && !it.is_unmonitored) {
+    for it in health.services.iter().filter(|it| it.should_run()) {
         page.sample("service_up", &[("service", &it.id)], u8::from(it.is_up()));
+    }
+    page.metric("service_monitored");
+    for it in health.services.iter().filter(|it| it.should_run()) {
+        page.sample("service_monitored", &[("service", &it.id)], u8::from(!it.is_unmonitored));
     }
     page.metric("service_too_many_copies");
     for it in &health.services {

@@ -61,11 +61,6 @@ impl State {
 }
 
 impl Service {
-    /// As in JSON.
-    pub fn state_name(&self) -> &'static str {
-        if self.is_unmonitored && self.excess.is_none() { "unknown" } else { self.state.name() }
-    }
-
     pub fn should_run(&self) -> bool {
         self.state != State::Disabled
     }

@@ -65,7 +65,8 @@ pub fn root_cause(it: &crate::findings::Problem, manager: Manager) -> Value {
 fn service(it: &Service, health: &Health) -> Value {
     json!({
         "id": it.id,
-        "state": it.state_name(),
+        "state": it.state.name(),
+        "monitored": !it.is_unmonitored,
         "hosts": it.hosts,
         "addresses": Vec::from_iter(health.addresses.get(&it.top).into_iter().flatten()),
         "too_many_copies": it.excess.is_some(),

@@ -134,9 +134,10 @@ fn a_ping_rule_is_not_blamed_where_ping_cannot_run() {
 }
 
 #[test]
-fn nothing_shows_that_a_service_in_maintenance_is_up() {
+fn a_service_in_maintenance_keeps_its_last_state_and_is_marked() {
     let case = Case { resources: dummy("A", &meta("m", &[("maintenance", "true")])), ..running() };
-    assert_eq!(case.health().services[0].state_name(), "unknown");
+    let states = [case, running()].map(|it| it.health().services.remove(0));
+    assert_eq!(states.map(|it| (it.state, it.is_unmonitored)), [(State::Up, true), (State::Up, false)]);
 }
 
 #[test]

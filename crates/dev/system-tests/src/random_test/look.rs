@@ -98,8 +98,10 @@ impl Driver<'_> {
     /// `None` if the cluster did not stay as it was meanwhile.
     pub fn look(&self, running: &[String], follows_single_fault: bool) -> Option<Look> {
         let time = now();
-        let mut metrics =
-            self.ask_all(running, "timeout 60 systole metrics | grep -E '^systole_(service_up|problems)'");
+        let mut metrics = self.ask_all(
+            running,
+            "timeout 60 systole metrics | grep -E '^systole_(service_up|service_monitored|problems)'",
+        );
         let statuses = self.ask_all(running, "timeout 60 systole status --json").into_iter();
         let said = statuses.map(|(node, status)| {
             let said = (json(&status), metrics.remove(&node).unwrap_or_default());

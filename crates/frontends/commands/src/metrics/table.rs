@@ -4,10 +4,11 @@
 pub const METRICS: &[(&str, &[&str], &str)] = &[
     ("up", &[], "1 if the daemon on this node responds."),
     ("problems", &[], "Number of active problems, as in systole status."),
+    ("service_up", &["service"], "1 if a service is up; absent while it is disabled."),
     (
-        "service_up",
+        "service_monitored",
         &["service"],
-        "1 if a service is up; absent while it is disabled, or not monitored because of maintenance.",
+        "0 if maintenance has stopped the monitors of a running service, so that only its last state is known.",
     ),
     (
         "service_too_many_copies",

@@ -37,7 +37,7 @@ fn rows(session: &mut Session) -> Result<Vec<Value>, Problem> {
         let row = json!({
             "name": service.id,
             "agent": (configuration.name(resource) == "primitive").then(|| configuration.agent(resource).to_string()),
-            "state": service.state_name(),
+            "state": service.state.name(),
             "nodes": service.hosts,
             "address": configuration.parameter(*address.first().unwrap_or(&resource), "ip"),
             "sockets": Vec::from_iter(sockets.iter().map(|it| configuration.agent(*it).kind)),
