@@ -91,6 +91,11 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
             );
         }
     }
+    if all.iter().flat_map(|it| &it.outages).any(|it| it.unmonitored_ms > 0) {
+        println!(
+            "A service that had failed unnoticed since its last monitor was down for longer than is shown."
+        );
+    }
     unknown.iter().for_each(|it| println!("Unknown: {}", plain(it)));
     sources::print(&past);
     Ok(())

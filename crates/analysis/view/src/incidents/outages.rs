@@ -10,6 +10,9 @@ use crate::preview::duration;
 /// A shorter time, in milliseconds, is not worth a mention as a limit.
 const NEGLIGIBLE: u64 = 100;
 
+/// Monitors pause for less than this, in milliseconds, when a node or its daemon restarts.
+const MONITORS_OFF: u64 = 30_000;
+
 /// A time in which no node provided a service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Outage {
@@ -28,7 +31,7 @@ pub struct Outage {
     pub unmonitored_ms: u64,
     /// The record has a gap here, in which the service may have run.
     pub in_gap: bool,
-    /// The same in words, such as `down for 3.0 s to 13 s`.
+    /// The same in words, such as `down for 3.0 s to 13 s`, usually without `unmonitored_ms`.
     pub length: String,
     /// What kept the cluster from recovering it.
     pub obstacle: Option<String>,
@@ -98,7 +101,7 @@ fn between(
         incident: end.incident,
     };
     outage.length = match next {
-        Some(_) => outage.range(),
+        Some(_) => outage.range(context.services.get(id).and_then(|it| it.interval_ms).unwrap_or(0)),
         None if !is_down_now => "not seen running again in this record".to_owned(),
         None if end.down.is_none() => "still down or out of reach".to_owned(),
         None if outage.in_gap => "down where the record ends, since an unknown time".to_owned(),
@@ -109,7 +112,8 @@ fn between(
 }
 
 impl Outage {
-    fn range(&self) -> String {
+    /// The usual time since the last monitor is left out, but not a time in which monitors were off.
+    fn range(&self, interval_ms: u64) -> String {
         let least = (self.at_least_ms >= NEGLIGIBLE).then(|| duration(self.at_least_ms));
         let Some(at_most_ms) = self.at_most_ms else {
             return least.map_or_else(
@@ -118,8 +122,12 @@ impl Outage {
             );
         };
         let (most, worst) = (duration(at_most_ms.saturating_sub(self.unmonitored_ms)), duration(at_most_ms));
-        let unnoticed =
-            if worst == most { String::new() } else { format!(" ({worst} if it had failed unnoticed)") };
+        let is_usual = self.unmonitored_ms.saturating_sub(interval_ms) <= MONITORS_OFF;
+        let unnoticed = if is_usual || worst == most {
+            String::new()
+        } else {
+            format!(" ({worst} if it had failed while it was not monitored)")
+        };
         match least {
             _ if self.in_gap => format!("down for an unknown part of {worst}"),
             Some(least) if least == most => format!("down for {most}{unnoticed}"),

@@ -161,7 +161,8 @@ impl<'e> Runs<'e> {
             let last = entries.rfind(|it| matches!(it.data, Data::View(_) | Data::Joined(_)))?;
             matches!(&last.data, Data::View(it) if it.came.contains(&&*start.node) && !it.came.contains(&run.node)).then_some(last.time)
         };
-        self.alive_at(start.started_ms).filter_map(arrival).min().unwrap_or(start.started_ms)
+        let runs = self.of_node.keys().filter_map(|node| self.around(node, start.started_ms).0);
+        runs.filter_map(arrival).min().unwrap_or(start.started_ms)
     }
 
     pub fn all(&self) -> impl Iterator<Item = &Run<'e>> {

@@ -87,8 +87,12 @@ impl Runs<'_> {
     /// `None` if its own record shows that it left in order.
     fn loss(&self, witness: &Run<'_>, time: u64, end: &MemberEnd) -> Option<Loss> {
         // its next run may have begun before the others noticed
-        let mut views = witness.views_in(0, time).iter().rev();
-        let came = views.find(|it| it.0 < time && it.1.came.contains(&&*end.node)).map(|it| it.0);
+        let is_arrival = |it: &&Entry<'_>| match &it.data {
+            Data::View(view) => view.came.contains(&&*end.node),
+            Data::Joined(joined) => joined.members.contains(&&*end.node),
+            _ => false,
+        };
+        let came = witness.entries_in(0, time.saturating_sub(1)).iter().rfind(is_arrival).map(|it| it.time);
 
         let later = &witness.views[witness.views.partition_point(|it| it.0 < time)..];
         let back = later.iter().find(|it| it.1.came.contains(&&*end.node)).map_or(u64::MAX, |it| it.0);

@@ -32,6 +32,10 @@ impl<'r> Reader<'r> {
             step.decide(changes, &self.context.mask);
             let incident = &mut self.causes[index].incident;
             incident.plan.get_or_insert(self.now);
+            let is_unblocked = |old: &Change| {
+                old.is_blocked && step.decided.iter().any(|it| it.is_same(old) && !it.is_blocked)
+            };
+            incident.steps.pop_if(|it| !it.decided.is_empty() && it.decided.iter().all(is_unblocked));
             if incident.steps.last().is_none_or(|it| it.text != step.text) {
                 incident.push(step);
             }

@@ -45,6 +45,12 @@ impl<'r> Reader<'r> {
             self.copies.lose(target, End::possible(Some(node.gone_ms), self.now, Some(index)));
             return index;
         }
+        if node.state == State::Left && !reason.is_empty() {
+            let title = format!("{target} was shut down, and the cluster decided to fence it ({reason})");
+            let index = self.begin(Kind::Shutdown, &title, None, Some(target));
+            self.causes[index].incident.failure = true;
+            return index;
+        }
         let title = match reason {
             "" => format!("fencing of {target}; {}", words::UNKNOWN),
             reason => format!("the cluster decided to fence {target} ({reason})"),

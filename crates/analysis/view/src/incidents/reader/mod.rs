@@ -39,7 +39,7 @@ pub fn incidents(record: &Record, context: &Context) -> Vec<Incident> {
         decided: BTreeMap::new(),
         doubled: BTreeMap::new(),
     };
-    let mut gaps = record.gaps.iter().peekable();
+    let mut gaps = record.gaps.iter().filter(|it| it.is_notable() || it.is_cluster_down).peekable();
     for fact in &record.facts {
         while let Some(gap) = gaps.next_if(|it| it.from_ms < fact.time_ms) {
             reader.enter(gap);
