@@ -64,7 +64,7 @@ impl Grader<'_> {
             Stated {
                 service: text(&it["service"]),
                 span,
-                least: length.unwrap_or(0),
+                least: it["at_least_ms"].as_u64().or(length).unwrap_or(0),
                 most: length,
                 is_in_gap: false,
             }
@@ -76,8 +76,15 @@ impl Grader<'_> {
         for service in &self.truth.services {
             let own = Vec::from_iter(stated.iter().filter(|it| it.service == service.id));
             let timing = self.tolerance.timing;
-            for real in service.down(period).into_iter().filter(|it| it.length() > timing) {
-                let is_omitted = !own.iter().any(|it| it.span.overlaps(real.widened(timing)));
+            let down = service.down(period);
+            // a statement is about the outage with which it shares the most time
+            let subject = |said: &Stated<'_>| {
+                let shared =
+                    down.iter().filter_map(|it| Some((it.within(said.span.widened(timing))?.length(), *it)));
+                shared.max().map(|it| it.1)
+            };
+            for real in down.iter().copied().filter(|it| it.length() > timing) {
+                let is_omitted = own.iter().all(|it| subject(it) != Some(real));
                 if is_omitted && gaps.iter().any(|it| it.overlaps(real)) {
                     self.grades.unknown += 1;
                 } else {

@@ -97,6 +97,9 @@ pub struct Interruption {
     pub to: Option<String>,
     pub duration_ms: Option<u64>,
     pub began_ms: u64,
+    /// Without those two operations, during which it may have served.
+    #[serde(default)]
+    pub at_least_ms: Option<u64>,
 }
 
 fn set(configuration: &Configuration) -> Option<xml::NodeId> {

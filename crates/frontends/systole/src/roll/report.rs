@@ -39,6 +39,8 @@ pub fn now_ms() -> u64 {
 /// Whether a node provides a service just before and after a moment.
 struct Edge {
     at: u64,
+    /// How long the operation took. The service has stopped or begun to serve somewhere within it.
+    took: u64,
     node: String,
     was_up: bool,
     is_up: bool,
@@ -53,7 +55,7 @@ impl Edge {
             ("monitor", false) if failed => (time_ms, true, false),
             _ => return None,
         };
-        Some(Edge { at, node: it.node.to_owned(), was_up, is_up })
+        Some(Edge { at, took: time_ms - began, node: it.node.to_owned(), was_up, is_up })
     }
 }
 
@@ -67,7 +69,13 @@ fn add_losses(edges: &mut Vec<Edge>, losses: &[(u64, &str)]) {
             Some(last) => last.is_up && last.node == node,
             None => after.first().is_some_and(|it| !it.was_up && is_last_before(it)),
         };
-        edges.extend(was_there.then(|| Edge { at, node: node.to_owned(), was_up: true, is_up: false }));
+        edges.extend(was_there.then(|| Edge {
+            at,
+            took: 0,
+            node: node.to_owned(),
+            was_up: true,
+            is_up: false,
+        }));
     }
 }
 
@@ -81,19 +89,23 @@ fn gaps(service: &str, mut edges: Vec<Edge>, mut up: BTreeSet<String>) -> Vec<In
         };
     }
     let mut found: Vec<Interruption> = Vec::new();
-    for Edge { at, node, is_up, .. } in edges {
+    let mut stop_took = 0;
+    for Edge { at, took, node, is_up, .. } in edges {
         if is_up {
             if let Some(open) = found.last_mut().filter(|it| it.to.is_none()) {
                 (open.to, open.duration_ms) = (Some(node.clone()), Some(at - open.began_ms));
+                open.at_least_ms = Some((at - open.began_ms).saturating_sub(stop_took + took));
             }
             up.insert(node);
         } else if up.remove(&node) && up.is_empty() {
+            stop_took = took;
             found.push(Interruption {
                 service: service.to_owned(),
                 from: node,
                 to: None,
                 duration_ms: None,
                 began_ms: at,
+                at_least_ms: None,
             });
         }
     }
@@ -158,7 +170,9 @@ pub fn text(roll: &Roll) -> String {
         lines.push(format!("  {}: {}", it.node, work(roll, it)));
         lines.extend(it.interruptions.iter().map(|it| match it.to.as_ref().zip(it.duration_ms) {
             Some((to, time)) => {
-                format!("    {} was down for {} ({} -> {to})", it.service, duration(time), it.from)
+                let least = it.at_least_ms.map(duration).filter(|it| *it != duration(time));
+                let least = least.map(|it| format!("{it} to ")).unwrap_or_default();
+                format!("    {} was down for {least}{} ({} -> {to})", it.service, duration(time), it.from)
             }
             None => format!("    {} has been down since {}", it.service, clock::time_of_day(it.began_ms)),
         }));
@@ -206,12 +220,14 @@ mod tests {
     fn found(edges: &str, up: &str) -> Vec<(String, Option<String>, Option<u64>)> {
         let edge = |(it, at): (&str, u64)| Edge {
             at: at * 1000,
+            took: 100,
             node: it[..1].to_owned(),
             was_up: it.ends_with('-'),
             is_up: it.ends_with('+'),
         };
         let up = up.split_whitespace().map(str::to_owned).collect();
         let all = gaps("web", edges.split(' ').zip(0..).map(edge).collect(), up);
+        assert!(all.iter().all(|it| it.at_least_ms == it.duration_ms.map(|it| it - 200)));
         all.into_iter().map(|it| (it.from, it.to, it.duration_ms)).collect()
     }
 
