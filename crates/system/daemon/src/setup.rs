@@ -138,7 +138,7 @@ async fn serve(
         quorum_round: crate::storage::quorum_round(&paths.state),
         is_successor,
         watchdog: None,
-        start: Some(crate::event_log::start(&paths.state)),
+        start: Some(crate::event_log::start(&paths.state, start)),
     };
 
     let (commands_in, commands) = mpsc::channel(256);

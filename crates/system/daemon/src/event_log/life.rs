@@ -6,7 +6,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use cluster::event::{DaemonEnd, Start};
 use platform::process::{boot_id, boot_time};
@@ -47,12 +47,12 @@ pub(super) fn write(state: &Path, end: DaemonEnd) -> io::Result<File> {
     Ok(file)
 }
 
-/// To be called before this daemon writes events.
-pub(crate) fn start(state: &Path) -> Start {
+/// To be called before this daemon writes events. It `began` before the other nodes could see it.
+pub(crate) fn start(state: &Path, began: Instant) -> Start {
     let (before, now) = (read(state), now_ms());
     let boot = Some(boot_id().to_owned()).filter(|it| !it.is_empty());
     Start {
-        started_ms: now,
+        started_ms: now.saturating_sub(crate::driver::now_since(began).monotonic),
         booted_ms: now.checked_sub(boot_time()),
         rebooted: before.as_ref().zip(boot.as_ref()).map(|(before, boot)| before.boot != *boot),
         boot,
@@ -78,7 +78,8 @@ mod tests {
     #[test]
     fn a_start_knows_how_its_predecessor_ended() {
         let state = tempfile::tempdir().unwrap();
-        let found = || Some(start(state.path())).map(|it| (it.previous, it.rebooted)).unwrap();
+        let found =
+            || Some(start(state.path(), Instant::now())).map(|it| (it.previous, it.rebooted)).unwrap();
         assert_eq!(found(), (DaemonEnd::Unknown, None));
         for end in [DaemonEnd::Replaced, DaemonEnd::Left, DaemonEnd::Abrupt] {
             write(state.path(), end).unwrap();
@@ -90,7 +91,7 @@ mod tests {
         }
         fs::write(state.path().join(FILE), FORMAT_1).unwrap();
         assert_eq!(found(), (DaemonEnd::Abrupt, Some(true)));
-        assert_eq!(start(state.path()).last_alive_ms, Some(1_700_000_000_000));
+        assert_eq!(start(state.path(), Instant::now()).last_alive_ms, Some(1_700_000_000_000));
         fs::write(state.path().join(super::super::CURRENT), "").unwrap();
         assert_eq!(found(), (DaemonEnd::Unknown, None), "an older release has run since");
     }
