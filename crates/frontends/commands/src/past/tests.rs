@@ -61,7 +61,7 @@ fn lost_host() -> Vec<(&'static str, String)> {
 
 #[test]
 fn inputs_alone_show_a_lost_host_but_not_since_when() {
-    assert_eq!(causes(&lost_host()), ["node1 was lost; db down for at least 18 s"]);
+    assert_eq!(causes(&lost_host()), ["node1 was lost; db down for an unknown time"]);
 }
 
 #[test]
@@ -75,7 +75,8 @@ Nov 15 03:43:50.000 node2 pacemaker-controld [9] (f) notice: Result of start ope
 Nov 15 03:43:50.100 node2 pacemaker-controld [9] (f) notice: State transition S_TRANSITION_ENGINE -> S_IDLE
 Nov 15 03:58:20.100 node2 pacemaker-schedulerd[8] (f) notice: Calculated transition 2, saving inputs in /p/pe-input-7.bz2";
     files.push(("pacemaker.log.1", log.to_owned()));
-    assert_eq!(causes(&files), ["node1 was lost; db down for 22 s to 31 s"]);
+    // it may have kept running until it was fenced
+    assert_eq!(causes(&files), ["node1 was lost; db down for 1.0 s to 31 s"]);
     files.push((
         "journal.log",
         "2023-11-14T22:13:28+0000 node1 pacemaker-controld[4]:  notice: Node node2 state is now lost"

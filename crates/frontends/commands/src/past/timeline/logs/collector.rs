@@ -26,6 +26,8 @@ const SYNC: u64 = 2000;
 pub(super) struct Logged {
     pub host: Rc<str>,
     pub message: Message,
+    /// Of a mark for a boot: the line before it.
+    pub previous: Option<Box<Stamp>>,
     /// Equal for the copies of one line in several files.
     pub hash: u64,
     /// Of these copies, the least has the best time and the most details.
@@ -84,7 +86,10 @@ impl Collector {
             let hash =
                 BuildHasherDefault::<DefaultHasher>::new().hash_one((std::mem::discriminant(&message), text));
             let source = (!line.stamp.has_fraction(), line.function.is_empty(), self.file.1);
-            self.kept.push(line.stamp, Logged { host: writer.host.clone(), message, hash, source });
+            self.kept.push(
+                line.stamp,
+                Logged { host: writer.host.clone(), previous: None, message, hash, source },
+            );
         }
         true
     }
@@ -123,16 +128,21 @@ impl Writer {
         kept: &mut Newest<Logged>,
     ) {
         let silent_ms = line.stamp.approximate_ms().saturating_sub(self.last.approximate_ms());
-        if silent_ms >= SILENCE || line.follows_boot && silent_ms > 0 {
+        // before a file's first line, the mark does not say when the boot was
+        let has_mark = line.follows_boot && line.stamp != self.last;
+        if silent_ms >= SILENCE || has_mark {
             self.before_silence = Some(self.last);
         }
         if line.follows_boot || matches!(message, Some(Message::Booted { .. })) {
             self.end_run(kept);
             self.keep(self.before_silence, Message::HostAlive, kept);
         }
-        // before a file's first line, the mark does not say when the boot was
-        if line.follows_boot && silent_ms > 0 {
-            self.keep(Some(line.stamp), Message::Booted { within_ms: silent_ms }, kept);
+        if has_mark {
+            let (message, previous) = (Message::Booted { within_ms: 0 }, Some(Box::new(self.last)));
+            kept.push(
+                line.stamp,
+                Logged { host: self.host.clone(), message, previous, hash: 0, source: Default::default() },
+            );
         }
         match message {
             Some(Message::Started | Message::CorosyncStarted) => self.end_run(kept),
@@ -165,7 +175,13 @@ impl Writer {
         if let Some(stamp) = stamp {
             kept.push(
                 stamp,
-                Logged { host: self.host.clone(), message, hash: 0, source: Default::default() },
+                Logged {
+                    host: self.host.clone(),
+                    previous: None,
+                    message,
+                    hash: 0,
+                    source: Default::default(),
+                },
             );
         }
     }

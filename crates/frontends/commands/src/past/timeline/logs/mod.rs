@@ -107,7 +107,17 @@ fn without_copies(kept: Newest<Logged>, hosts: &mut Hosts) -> Vec<Entry> {
         if !stamp.has_fraction() && logged.message.node().is_some() {
             hosts.precision_ms = 1000;
         }
-        entries.push(Entry { time_ms, earliest_ms: time_ms, host, message: logged.message, is_logged: true });
+        // summer time may have begun between the two lines
+        let boot = logged
+            .previous
+            .map(|it| Message::Booted { within_ms: time_ms.saturating_sub(hosts.clocks.time_ms(*it)) });
+        entries.push(Entry {
+            time_ms,
+            earliest_ms: time_ms,
+            host,
+            message: boot.unwrap_or(logged.message),
+            is_logged: true,
+        });
     }
     entries
 }

@@ -55,10 +55,12 @@ const WEB: [((u64, u64), u64); 13] = [
     ((50, 54), 50),
 ];
 
-const TWO: [Fault; 5] = [
+const TWO: [Fault; 6] = [
     ((17, 38), "hana failed on n2", &[], "log volume is full"),
     ((19, 23), "master-hana of n1 changed from 150 to 5", &[], "handing over"),
     ((21, 11), "n2 was lost", &["n2 restarted without a shutdown"], ""),
+    // the address goes back to the primary
+    ((21, 38), "n2 joined", &[], ""),
     ((23, 32), "split: n2 was cut off", &["n2 was lost", "n2 lost contact"], ""),
     ((26, 25), "pg failed on n1", &[], "psql: error"),
 ];
