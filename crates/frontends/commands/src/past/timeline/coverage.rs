@@ -106,6 +106,7 @@ impl Source<'_> {
         let inside = between(self.entries, from_ms, to_ms);
         let has_dc = inside.iter().any(|entry| match &entry.message {
             Message::Follows => entry.time_ms + AT_ONCE < to_ms || is_last,
+            Message::Snapshot { position: 1.., is_next: false } => self.runs.nodes().next().is_none(),
             Message::Election => !is_after_dc && from_ms + AT_ONCE < entry.time_ms,
             Message::Result(it) if entry.is_logged && is_after_dc && !is_last => {
                 it.operation.action == "start" && from_ms + STRAGGLER < entry.time_ms

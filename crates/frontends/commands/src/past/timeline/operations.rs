@@ -42,6 +42,8 @@ struct Operations<'e> {
     pending: BTreeMap<(&'e str, &'e str), Pending<'e>>,
     /// When a monitor was cancelled, if it has had no result since.
     unmonitored: BTreeMap<(&'e str, &'e str), u64>,
+    /// The time of the last result.
+    checked: BTreeMap<(&'e str, &'e str), u64>,
 }
 
 pub(super) fn facts(entries: &[Entry], mask: &Mask, unknown: &mut Vec<String>) -> Vec<Placed> {
@@ -51,6 +53,7 @@ pub(super) fn facts(entries: &[Entry], mask: &Mask, unknown: &mut Vec<String>) -
         index: BTreeMap::new(),
         pending: BTreeMap::new(),
         unmonitored: BTreeMap::new(),
+        checked: BTreeMap::new(),
     };
     entries.iter().enumerate().for_each(|(position, entry)| all.read(position, entry));
     // the less exact witnesses only add what the better ones lack
@@ -141,9 +144,10 @@ impl<'e> Operations<'e> {
     }
 
     /// The DC's system log has only the failures of other nodes. What it goes on from has succeeded.
-    fn assume_success(&mut self, position: usize, node: &str, pending: &Pending<'_>) {
+    fn assume_success(&mut self, position: usize, node: &'e str, pending: &Pending<'e>) {
         let Entry { time_ms: began_ms, ref host, .. } = self.entries[pending.position];
         if pending.is_by_dc && pending.key.action != "monitor" && **host != *node {
+            self.checked.insert((&pending.key.resource, node), began_ms);
             let operation =
                 Operation { began_ms: Some(began_ms), ..pending.key.clone().operation(node, Outcome::Ok) };
             self.add(position, began_ms, Reported { witness: Witness::Dc, operation, call: None });
@@ -159,7 +163,11 @@ impl<'e> Operations<'e> {
             operation.interval_ms = operation.interval_ms.or(pending.key.interval_ms);
             self.pending.remove(&key);
         }
-        let cancelled_ms = self.unmonitored.remove(&key).filter(|_| operation.action == "monitor");
+        // only the first run of a monitor is dispatched, and a system log lacks the cancellation before it
+        let is_first = operation.began_ms.is_some() && operation.interval_ms != Some(0);
+        let checked_ms = self.checked.insert(key, entry.time_ms).filter(|_| is_first);
+        let cancelled_ms =
+            self.unmonitored.remove(&key).or(checked_ms).filter(|_| operation.action == "monitor");
         if let Outcome::Failed(failure) = &mut operation.outcome {
             // nothing has checked it since then, as in maintenance mode
             operation.began_ms = cancelled_ms.or(operation.began_ms);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use view::incidents::Context;
-use view::incidents::record::Verb;
+use view::incidents::record::{Outcome, Verb};
 
 use super::entry::Entry;
 use super::logs::Hosts;
@@ -16,6 +16,9 @@ pub(super) const DISAGREEMENT: u64 = 120_000;
 
 /// The history rounds both the beginning and the length of an operation down to seconds.
 const ROUNDING: u64 = 1999;
+
+/// A cluster that has done nothing for so many milliseconds is idle.
+const QUIET: u64 = 3000;
 
 /// The order of operations that ended in the same second.
 const PHASES: [&str; 7] = ["demote", "stop", "migrate_to", "migrate_from", "start", "promote", "monitor"];
@@ -48,15 +51,36 @@ pub(super) fn add(
     for (position, now) in moments.iter().enumerate() {
         let before = position.checked_sub(1).map(|it| moments[it]);
         let results = results(history.remove(&now.snapshot.rank).unwrap_or_default(), before, now, hosts);
-        let is_next = before.is_some_and(|it| results.iter().all(|result| it.explains(result, context)));
+        let is_next = before.is_some_and(|it| {
+            results.iter().all(|result| it.explains(result, context))
+                && (it.is_logged || it.leads_to(now, &results))
+        });
         let is_covered = now.is_logged || runs.covers(&now.snapshot.dc, now.time_ms);
         if let Some(before) = before.filter(|it| !it.is_logged) {
             added.extend(fencing(&before, now, &results));
         }
+        // Pacemaker saves no input after a transition that went well
+        let done_ms = before.map_or(now.time_ms, |it| {
+            results
+                .iter()
+                .filter(|it| changed(it).is_some())
+                .fold(it.time_ms, |last, it| last.max(it.time_ms))
+        });
+        let when_done = |message| Entry { time_ms: done_ms, earliest_ms: done_ms, ..now.entry(message) };
         added.extend(results);
+        if before
+            .is_some_and(|it| !it.is_logged && it.targets().all(|node| now.targets().all(|it| it != node)))
+            && done_ms + QUIET < now.time_ms
+        {
+            added.push(when_done(Message::Idle));
+        }
         let mut messages = vec![Message::Snapshot { position, is_next }];
         if !is_covered && (now.snapshot.input.is_some() || runs.nodes().next().is_none()) {
-            messages.extend(members(before.map(|it| it.snapshot), now.snapshot));
+            let (left, others): (Vec<_>, Vec<_>) = members(before.map(|it| it.snapshot), now.snapshot)
+                .into_iter()
+                .partition(|it| matches!(it, Message::Gone(_)));
+            added.extend(left.into_iter().map(when_done));
+            messages.extend(others);
         }
         if let Some(before) = before.filter(|_| is_next && !(is_covered && logs_attributes)) {
             messages.extend(attributes(before.snapshot, now.snapshot));
@@ -130,15 +154,36 @@ impl Moment<'_> {
         self.snapshot.plan.iter().any(|it| it.resource == resource)
     }
 
+    /// Whether no history was erased between the two, by a fencing or a restart of the cluster.
+    fn leads_to(&self, next: &Moment<'_>, results: &[Entry]) -> bool {
+        let (old, new) = (self.snapshot, next.snapshot);
+        let is_staying = |it: &Snapshot| {
+            it.nodes.get(&old.dc).is_some_and(|it| it.is_online && !it.is_leaving && !it.is_unclean)
+        };
+        let has_restarted =
+            if old.dc == new.dc { new.rank.1 < old.rank.1 } else { is_staying(old) && is_staying(new) };
+        let done = BTreeSet::from_iter(results.iter().filter_map(changed));
+        let mut starts = old.plan.iter().filter(|it| !it.to.is_empty() && !it.is_blocked);
+        // a transition that was aborted on its way, or waits for a fencing, is planned again
+        let goes_on =
+            self.targets().next().is_some() || old.plan.iter().any(|it| done.contains(&*it.resource));
+        let again = BTreeSet::from_iter(new.plan.iter().filter(|_| goes_on).map(|it| &it.resource));
+        let lacks_result = starts.any(|it| !done.contains(&*it.resource) && !again.contains(&it.resource));
+        !has_restarted && (!lacks_result || next.time_ms <= self.time_ms + QUIET)
+    }
+
     /// A later start or stop that is not in its plan shows that a decision is missing.
     fn explains(&self, entry: &Entry, context: &Context) -> bool {
-        let Message::Result(result) = &entry.message else { return true };
-        let resource = &result.operation.resource;
-        result.operation.action == "monitor"
-            || entry.time_ms < self.time_ms
-            || context.fence_devices.contains(resource)
-            || self.changes(resource)
+        changed(entry).is_none_or(|it| {
+            entry.time_ms < self.time_ms || context.fence_devices.contains(it) || self.changes(it)
+        })
     }
+}
+
+/// The resource that a result has started, stopped or changed in its role.
+fn changed(entry: &Entry) -> Option<&str> {
+    let Message::Result(it) = &entry.message else { return None };
+    (it.operation.action != "monitor").then_some(&it.operation.resource)
 }
 
 /// The results that are new in a snapshot, oldest first.
@@ -175,7 +220,7 @@ fn results(
         let time_ms = (second + ROUNDING).max(not_before).min(now.time_ms);
         let earliest_ms = second.min(time_ms).max(not_before.saturating_sub(ROUNDING).min(time_ms));
         result.operation.began_ms = Some(earliest_ms.saturating_sub(length_ms));
-        if let view::incidents::record::Outcome::Failed(failure) = &mut result.operation.outcome {
+        if let Outcome::Failed(failure) = &mut result.operation.outcome {
             // it was killed at its timeout
             failure.timeout_ms = failure
                 .timeout_ms

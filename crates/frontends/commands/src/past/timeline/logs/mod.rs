@@ -104,7 +104,9 @@ fn without_copies(kept: Newest<Logged>, hosts: &mut Hosts) -> Vec<Entry> {
         if copies.take(MAX_CANDIDATES).any(|it| *it.1 < logged.source) {
             continue;
         }
-        if !stamp.has_fraction() && logged.message.node().is_some() {
+        if !stamp.has_fraction()
+            && matches!(logged.message, Message::Result(_) | Message::Began { .. } | Message::Fenced { .. })
+        {
             hosts.precision_ms = 1000;
         }
         // summer time may have begun between the two lines

@@ -73,16 +73,16 @@ fn open(path: &Path) -> Past {
     Past::of_report(Report::open(path).unwrap(), None)
 }
 
-/// The whole record, and that of each node.
-fn records(name: &str) -> (Past, Vec<Past>) {
+/// The whole record, that of each node, and the scheduler inputs alone.
+fn records(name: &str) -> (Past, Vec<Past>, Past) {
     let (archive, folder) =
         (test_data::shared(&format!("findings/inputs/{name}.tar.xz")), tempfile::tempdir().unwrap());
     let packed = std::io::BufReader::new(std::fs::File::open(&archive).unwrap());
     tar::Archive::new(lzma_rust2::XzReader::new(packed, true)).unpack(folder.path()).unwrap();
-    (
-        open(&archive),
-        std::fs::read_dir(folder.path().join(name)).unwrap().map(|it| open(&it.unwrap().path())).collect(),
-    )
+    let nodes =
+        Vec::from_iter(std::fs::read_dir(folder.path().join(name)).unwrap().map(|it| it.unwrap().path()));
+    let inputs = Report::of_host(&Vec::from_iter(nodes.iter().map(|it| it.join("pengine"))));
+    (open(&archive), nodes.iter().map(|it| open(it)).collect(), Past::of_report(inputs, None))
 }
 
 fn follows(incident: &Incident, fault: &Fault) -> bool {
@@ -120,7 +120,8 @@ fn check_downtimes(past: &Past) {
         Vec::from_iter(listed(past).into_iter().flat_map(|it| it.outages).filter(|it| it.service == "web"));
     let real = WEB.map(|(from, length)| (time_ms(from), time_ms(from) + length * 1000));
     let overlap = |it: &Outage, (from, to): (u64, u64)| {
-        it.last_seen_ms.unwrap_or(it.began_ms) + TOLERANCE_MS < to && from < it.ended_ms.unwrap_or(u64::MAX)
+        it.last_seen_ms.map_or(it.began_ms - TOLERANCE_MS, |it| it + TOLERANCE_MS) < to
+            && from < it.ended_ms.unwrap_or(u64::MAX)
     };
     for it in &stated {
         let length: u64 = real.iter().filter(|real| overlap(it, **real)).map(|it| it.1 - it.0).sum();
@@ -137,10 +138,10 @@ test_data::needs_shared!(
     "needs ../shared: records of Pacemaker clusters",
     #[test]
     fn three_nodes_agree_with_what_was_done_together_and_alone() {
-        let (whole, nodes) = records("field-three");
+        let (whole, nodes, inputs) = records("field-three");
         check_causes(&whole, &nodes, &THREE);
         assert!(!is_in_gap(&whole, 0, u64::MAX), "{:?}", whole.record.gaps);
-        nodes.iter().chain([&whole]).for_each(check_downtimes);
+        nodes.iter().chain([&whole, &inputs]).for_each(check_downtimes);
     }
 );
 
@@ -148,7 +149,7 @@ test_data::needs_shared!(
     "needs ../shared: records of Pacemaker clusters",
     #[test]
     fn two_nodes_in_different_zones_agree_with_what_was_done_together_and_alone() {
-        let (whole, nodes) = records("field-two");
+        let (whole, nodes, _) = records("field-two");
         check_causes(&whole, &nodes, &TWO);
     }
 );

@@ -187,3 +187,13 @@ fn a_failure_that_the_scheduler_recalls_counts_only_at_its_own_date() {
     };
     assert_eq!([count(4), count(5)], [0, 1]);
 }
+
+#[test]
+fn a_failure_at_the_first_run_of_a_monitor_may_be_as_old_as_the_last_result() {
+    let lines = "
+        00:00 a crmd Result of start operation for web on a: ok
+        05:00 a crmd Initiating monitor operation web_monitor_10000 locally on a
+        05:00 a crmd Result of monitor operation for web on a: not running
+        05:05 a crmd Result of start operation for web on a: ok";
+    assert_eq!(downtimes(&past(&[lines])), [(4, Some(306))]);
+}
