@@ -6,6 +6,7 @@
 [ "$1" = 1 ] || exit 0
 # The package that this one replaces is removed later in the transaction, and disables the unit then.
 rm -f /run/%{name}.enable
+touch /run/%{name}.new
 [ ! -L /etc/systemd/system/multi-user.target.wants/%{unit} ] || touch /run/%{name}.enable
 %if %{defined is_node}
 # It also takes along files that alert agents and resources use. They are put back afterwards.
@@ -38,7 +39,11 @@ if [ -d /run/%{name}.kept ]; then
 fi
 # Earlier service packs of SLES 15 have the schemas in pacemaker-cli, and crmsh needs them
 [ -e /usr/share/pacemaker/api/api-result.rng ] || systole install-schemas /usr/share/pacemaker >/dev/null
+if [ -e /run/%{name}.new ] && [ ! -L /etc/systemd/system/multi-user.target.wants/%{unit} ]; then
+    echo "%{name}: this node does not start at boot; 'systemctl enable %{unit}' changes that"
+fi
 %endif
+rm -f /run/%{name}.new
 
 %postun
 link=/etc/systemd/system/multi-user.target.wants/%{unit}
@@ -94,9 +99,6 @@ find . -type d \( -path './usr/*/systole*' -o -path './usr/*/pacemaker' \) | sed
 # without the stand-ins, zypper has removed Pacemaker by now
 if [ "$1" = 1 ] && [ ! -e /etc/sysconfig/pacemaker ] && [ -n "$(find /etc/sysconfig/pacemaker.rpmsave -cmin -60 2>/dev/null)" ]; then
     mv /etc/sysconfig/pacemaker.rpmsave /etc/sysconfig/pacemaker
-fi
-if [ "$1" = 1 ] && [ ! -e /run/%{name}.enable ]; then
-    echo "%{name}: this node does not start at boot; 'systemctl enable %{unit}' changes that"
 fi
 [ -e /var/log/pacemaker/pacemaker.log ] || install -m 660 -o hacluster -g haclient /dev/null /var/log/pacemaker/pacemaker.log
 if [ ! -e /etc/pam.d/systole ]; then
