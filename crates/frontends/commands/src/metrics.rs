@@ -114,6 +114,14 @@ fn services(page: &mut Page, health: &Health) {
     for it in health.services.iter().filter(|it| it.should_run()) {
         page.sample("service_up", &[("service", &it.id)], u8::from(it.is_up()));
     }
+    page.metric("service_monitored");
+    for it in health.services.iter().filter(|it| it.should_run()) {
+        page.sample("service_monitored", &[("service", &it.id)], u8::from(!it.is_unmonitored));
+    }
+    page.metric("service_too_many_copies");
+    for it in &health.services {
+        page.sample("service_too_many_copies", &[("service", &it.id)], u8::from(it.excess.is_some()));
+    }
     page.metric("service_failover");
     for it in health.services.iter().filter(|it| it.is_up()) {
         for state in ["ready", "unknown", "blocked"] {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use client::Client;
 use commands::Problem;
 use commands::files::parse;
+use view::events::Data;
 
 use crate::journal::Journal;
 use crate::picture::{Picture, Scene};
@@ -34,6 +35,8 @@ pub struct Cluster {
     /// Used while access control hides something from this user.
     own: Mutex<Cache>,
     common: Arc<Common>,
+    /// The events of all members, with the time of the join after which they were fetched.
+    records: Mutex<Option<(u64, Arc<Vec<api::Event>>)>>,
 }
 
 /// Users who may read everything share one copy, so that twenty of them cost the node as much as one.
@@ -83,7 +86,13 @@ impl Cluster {
 
     /// With the rights of the user whose session has this key.
     pub fn live(sockets: Vec<PathBuf>, session: Option<String>, common: Arc<Common>) -> Cluster {
-        Cluster { way: Way { sockets, session }, saved: None, own: Mutex::default(), common }
+        Cluster {
+            way: Way { sockets, session },
+            saved: None,
+            records: Mutex::default(),
+            own: Mutex::default(),
+            common,
+        }
     }
 
     pub fn way(&self) -> &Way {
@@ -127,6 +136,27 @@ impl Cluster {
         Ok(Scene { picture, live: Some(live), rights, events, past: None, label: "" })
     }
 
+    /// The events of all members. They differ only about times before the last join, so they are fetched once after each.
+    pub fn records(&self, scene: &Scene) -> Arc<Vec<api::Event>> {
+        if scene.live.is_none() || !scene.rights.read_all {
+            return Arc::default();
+        }
+        let joined = scene
+            .events
+            .iter()
+            .rfind(|it| matches!(Data::of(it), Data::Joined(_)))
+            .map_or(0, |it| it.time_ms);
+        let fetch = || {
+            let mut events = self.client().ok()?.cluster_events().ok()?.events;
+            // the user's permission for evidence may end before the next join
+            events.retain(|it| !it.is_evidence());
+            Some((joined, Arc::new(events)))
+        };
+        let mut known = lock(&self.records);
+        *known = known.take().filter(|it| it.0 == joined).or_else(fetch);
+        known.as_ref().map(|it| it.1.clone()).unwrap_or_default()
+    }
+
     /// The saved input of this name; in a report, the one that is nearest to a time in seconds.
     ///
     /// # Errors
@@ -152,7 +182,8 @@ impl Cluster {
     /// The cluster as a saved CIB has it.
     pub fn scene_of(&self, document: xml::Document) -> Scene {
         let mask = self.mask(&[&document]);
-        Scene::saved(Arc::new(Picture::new(document, None, Arc::default(), mask)))
+        let manager = self.saved.as_ref().map(|it| it.manager).unwrap_or_default();
+        Scene::saved(Arc::new(Picture::new(document, None, Arc::default(), mask, manager)))
     }
 
     /// A mask for CIBs other than the newest.
@@ -199,7 +230,8 @@ impl Cache {
         };
         let document = parse(client.cib(&api::CibQuery::default())?)?;
         let mask = secrets::mask(&[&document], Some(client));
-        let picture = Arc::new(Picture::new(document, Some(live), changes, mask));
+        let picture =
+            Arc::new(Picture::new(document, Some(live), changes, mask, view::why::Manager::Systole));
         self.picture = Some((stamp, picture.clone()));
         Ok(picture)
     }

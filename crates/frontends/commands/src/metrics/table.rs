@@ -6,6 +6,16 @@ pub const METRICS: &[(&str, &[&str], &str)] = &[
     ("problems", &[], "Number of active problems, as in systole status."),
     ("service_up", &["service"], "1 if a service is up; absent while it is disabled."),
     (
+        "service_monitored",
+        &["service"],
+        "0 if maintenance has stopped the monitors of a running service, so that only its last state is known.",
+    ),
+    (
+        "service_too_many_copies",
+        &["service"],
+        "1 if a service has more copies or primaries than allowed, whoever has started them.",
+    ),
+    (
         "service_failover",
         &["service", "state"],
         "1 for a running service's readiness to fail over: ready, unknown or blocked.",
