@@ -23,6 +23,8 @@ pub(super) struct Cause {
     pub last_ms: u64,
     /// The cluster has made a decision since.
     pub is_considered: bool,
+    /// The cluster has been idle since.
+    pub has_settled: bool,
     /// Its node is a member again.
     pub is_repaired: bool,
     /// What its title says about its nodes.
@@ -87,7 +89,8 @@ impl Cause {
                 Link::Timing,
                 is_new
                     && is_general
-                    && (is_setting && self.nodes.is_empty() || kind == Kind::Join && change.from.is_empty()),
+                    && (is_setting && self.nodes.is_empty()
+                        || kind == Kind::Join && (change.from.is_empty() || is_origin)),
             ),
         ];
         links.into_iter().find(|it| it.1).map(|it| it.0)

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use super::runs::{Run, Runs, SAME_TIME, STARTING};
+use super::runs::{Entry, Run, Runs, SAME_TIME, STARTING};
 use crate::events::{Data, Departure, End, MemberEnd, View};
 use crate::incidents::record::{Loss, What};
 
@@ -47,7 +47,10 @@ impl Runs<'_> {
     /// Whether a node that this view has lost went on, and fenced its writer.
     fn is_fenced_in(&self, run: &Run<'_>, time: u64, view: &View<'_>) -> bool {
         let next = run.views.get(run.views.partition_point(|it| it.0 <= time)).map(|it| it.0);
-        let until = next.unwrap_or(run.until.saturating_add(MAX_SILENCE));
+        let restart =
+            self.around(run.node, time).1.filter(|it| it.has_start).map(|it| it.from.saturating_add(MUTUAL));
+        let until = next.unwrap_or(run.until.saturating_add(MAX_SILENCE)).min(restart.unwrap_or(u64::MAX));
+        let is_apart = |it: &&Entry<'_>| !matches!(&it.data, Data::View(it) if it.came.contains(&run.node));
         let others = view.lost.iter().filter(|it| has_vanished(it)).flat_map(|it| {
             let (current, next) = self.around(&it.node, time);
             let has_restarted = |next: &Run<'_>| {
@@ -55,7 +58,7 @@ impl Runs<'_> {
             };
             current.into_iter().chain(next.filter(|it| !it.has_start && !has_restarted(it)))
         });
-        others.flat_map(|it| it.entries_in(time, until)).any(|it| {
+        others.flat_map(|it| it.entries_in(time, until).iter().take_while(is_apart)).any(|it| {
             matches!(&it.data, Data::FenceDone(it) if it.target == run.node && !it.has_failed && it.action != "on")
         })
     }
@@ -84,8 +87,12 @@ impl Runs<'_> {
     /// `None` if its own record shows that it left in order.
     fn loss(&self, witness: &Run<'_>, time: u64, end: &MemberEnd) -> Option<Loss> {
         // its next run may have begun before the others noticed
-        let mut views = witness.views_in(0, time).iter().rev();
-        let came = views.find(|it| it.0 < time && it.1.came.contains(&&*end.node)).map(|it| it.0);
+        let is_arrival = |it: &&Entry<'_>| match &it.data {
+            Data::View(view) => view.came.contains(&&*end.node),
+            Data::Joined(joined) => joined.members.contains(&&*end.node),
+            _ => false,
+        };
+        let came = witness.entries_in(0, time.saturating_sub(1)).iter().rfind(is_arrival).map(|it| it.time);
 
         let later = &witness.views[witness.views.partition_point(|it| it.0 < time)..];
         let back = later.iter().find(|it| it.1.came.contains(&&*end.node)).map_or(u64::MAX, |it| it.0);
@@ -101,11 +108,17 @@ impl Runs<'_> {
         let (run, next) =
             self.around(&end.node, start.map_or(time, |it| it.started_ms.min(time)).saturating_sub(1));
         let has_lost_witness = |(at, view): &(u64, View<'_>)| {
-            at.abs_diff(time) <= MUTUAL && view.lost.iter().any(|it| it.node == witness.node)
+            Some(*at) >= came
+                && at.abs_diff(time) <= MUTUAL
+                && view.lost.iter().any(|it| it.node == witness.node && has_vanished(it))
         };
-        if run.into_iter().chain(next.filter(|it| !it.has_start)).any(|it| {
-            it.views_in(time.saturating_sub(MUTUAL), time.saturating_add(MUTUAL)).iter().any(has_lost_witness)
-        }) {
+        if has_vanished(end)
+            && run.into_iter().chain(next.filter(|it| !it.has_start)).any(|it| {
+                it.views_in(time.saturating_sub(MUTUAL), time.saturating_add(MUTUAL))
+                    .iter()
+                    .any(has_lost_witness)
+            })
+        {
             return Some(Loss::CutOff);
         }
         let last_sign = run.map(|it| it.until).max(start.and_then(|it| it.last_alive_ms));
