@@ -47,6 +47,10 @@ pub(super) fn of_service(
     gaps: &[Gap],
     context: &Context,
 ) -> Vec<Outage> {
+    // without a CIB, its other instances are not on record
+    if context.is_pacemaker && context.nodes.is_empty() && context.clones.contains(id) {
+        return Vec::new();
+    }
     copies.sort_by_key(|it| it.since);
     let mut all = Vec::new();
     let mut last: Option<(&str, End)> = None;

@@ -163,7 +163,10 @@ impl Moment<'_> {
         let has_restarted =
             if old.dc == new.dc { new.rank.1 < old.rank.1 } else { is_staying(old) && is_staying(new) };
         let done = BTreeSet::from_iter(results.iter().filter_map(changed));
-        let mut starts = old.plan.iter().filter(|it| !it.to.is_empty() && !it.is_blocked);
+        let mut starts = old
+            .plan
+            .iter()
+            .filter(|it| !matches!(it.verb, Verb::Fence | Verb::Stop | Verb::Demote) && !it.is_blocked);
         // a transition that was aborted on its way, or waits for a fencing, is planned again
         let goes_on =
             self.targets().next().is_some() || old.plan.iter().any(|it| done.contains(&*it.resource));

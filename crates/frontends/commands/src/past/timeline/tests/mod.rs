@@ -197,3 +197,12 @@ fn a_failure_at_the_first_run_of_a_monitor_may_be_as_old_as_the_last_result() {
         05:05 a crmd Result of start operation for web on a: ok";
     assert_eq!(downtimes(&past(&[lines])), [(4, Some(306))]);
 }
+
+#[test]
+fn one_failed_instance_of_a_clone_is_not_an_outage() {
+    let past = past(&[
+        "00:00 a crmd Result of monitor operation for dlm on a: error",
+        "00:00 a pengine * Recover dlm:1 ( a )",
+    ]);
+    assert_eq!((causes(&past).len(), downtimes(&past).len()), (1, 0));
+}
