@@ -1,5 +1,6 @@
 //! `systole incidents`: what happened, why, and how long services were down (`docs/operate/incidents.md`).
 
+mod json;
 mod print;
 mod sources;
 
@@ -66,10 +67,8 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
     let unknown = [print::gaps(&gaps), past.unknown.clone()].concat();
     if arguments.format.is_json() {
         let end = from.map(|_| past.context.end_ms);
-        println!(
-            "{:#}",
-            serde_json::json!({ "from_ms": from, "to_ms": end, "unknown": unknown, "gaps": gaps, "incidents": all, "sources": past.sources })
-        );
+        let rest = serde_json::json!({ "from_ms": from, "to_ms": end, "unknown": unknown, "gaps": gaps, "sources": past.sources });
+        println!("{}", json::text(&all, &rest).map_err(|it| Problem::new(exit::ERROR, it.to_string()))?);
         return Ok(());
     }
     all.iter().for_each(print::incident);
