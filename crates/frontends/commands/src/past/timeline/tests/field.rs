@@ -120,7 +120,8 @@ fn check_downtimes(past: &Past) {
         Vec::from_iter(listed(past).into_iter().flat_map(|it| it.outages).filter(|it| it.service == "web"));
     let real = WEB.map(|(from, length)| (time_ms(from), time_ms(from) + length * 1000));
     let overlap = |it: &Outage, (from, to): (u64, u64)| {
-        it.last_seen_ms.unwrap_or(it.began_ms) + TOLERANCE_MS < to && from < it.ended_ms.unwrap_or(u64::MAX)
+        it.last_seen_ms.map_or(it.began_ms - TOLERANCE_MS, |it| it + TOLERANCE_MS) < to
+            && from < it.ended_ms.unwrap_or(u64::MAX)
     };
     for it in &stated {
         let length: u64 = real.iter().filter(|real| overlap(it, **real)).map(|it| it.1 - it.0).sum();
