@@ -163,16 +163,6 @@ impl Moment<'_> {
         let has_restarted =
             if old.dc == new.dc { new.rank.1 < old.rank.1 } else { is_staying(old) && is_staying(new) };
         let done = BTreeSet::from_iter(results.iter().filter_map(changed));
-<<<<<<< HEAD
-        let mut starts = old.plan.iter().filter(|it| !it.to.is_empty() && !it.is_blocked);
-        let lacks_result = starts.any(|it| {
-            !done.contains(&*it.resource)
-                && !new
-                    .plan
-                    .iter()
-                    .any(|again| again.resource == it.resource && again.to == it.to && !again.is_blocked)
-        });
-=======
         let mut starts = old
             .plan
             .iter()
@@ -182,7 +172,6 @@ impl Moment<'_> {
             self.targets().next().is_some() || old.plan.iter().any(|it| done.contains(&*it.resource));
         let again = BTreeSet::from_iter(new.plan.iter().filter(|_| goes_on).map(|it| &it.resource));
         let lacks_result = starts.any(|it| !done.contains(&*it.resource) && !again.contains(&it.resource));
->>>>>>> hub/main
         !has_restarted && (!lacks_result || next.time_ms <= self.time_ms + QUIET)
     }
 

@@ -197,8 +197,6 @@ fn a_failure_at_the_first_run_of_a_monitor_may_be_as_old_as_the_last_result() {
         05:05 a crmd Result of start operation for web on a: ok";
     assert_eq!(downtimes(&past(&[lines])), [(4, Some(306))]);
 }
-<<<<<<< HEAD
-=======
 
 #[test]
 fn one_failed_instance_of_a_clone_is_not_an_outage() {
@@ -208,4 +206,3 @@ fn one_failed_instance_of_a_clone_is_not_an_outage() {
     ]);
     assert_eq!((causes(&past).len(), downtimes(&past).len()), (1, 0));
 }
->>>>>>> hub/main
