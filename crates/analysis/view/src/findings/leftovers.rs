@@ -1,11 +1,11 @@
 //! Nodes that the CIB has, but `corosync.conf` does not.
 
-use super::{Finding, Severity};
+use super::{Finding, NO_FENCING, Severity};
 use crate::why::Remedy;
 
 pub(super) const LEFTOVER: u32 = 62;
 
-/// Names each of them, in place of the advice to start it. What it does to services is still reported.
+/// Names each of them, in place of the advice to start or fence it. What it does to services is still reported.
 pub(super) fn explain(leftovers: &[String], found: &mut Vec<Finding>) {
     for name in leftovers {
         let remedy = Remedy::Steps(format!(
@@ -18,7 +18,11 @@ pub(super) fn explain(leftovers: &[String], found: &mut Vec<Finding>) {
                 || !it.resources.is_empty()
                 || !starts_it(it) && it.node.as_ref() != Some(name)
         });
-        found.iter_mut().filter(|it| starts_it(it)).for_each(|it| it.remedy = remedy.clone());
+        let fences_it = |it: &Finding| it.number == NO_FENCING && it.node.as_ref() == Some(name);
+        found
+            .iter_mut()
+            .filter(|it| starts_it(it) || fences_it(it))
+            .for_each(|it| it.remedy = remedy.clone());
         let what = format!("{name} is a leftover: the CIB has this node, but corosync.conf does not");
         let why = "it has no vote and cannot join, and the cluster may try to fence it when it starts";
         found.push(Finding {

@@ -58,6 +58,7 @@ fn a_reports_corosync_conf_gives_the_token_and_shows_a_leftover_node() {
         );
     }
     let doctor = run(&tools, "systole doctor -x report");
-    says(&doctor, 1, "[62] warning: old is a leftover");
-    assert!(!doctor.out.contains("start old"), "{doctor:#?}");
+    // a node that cannot be fenced blocks the next start of the cluster
+    says(&doctor, 2, "[62] warning: old is a leftover");
+    assert!(!doctor.out.contains("start old") && !doctor.out.contains("fence device for old"), "{doctor:#?}");
 }
