@@ -45,7 +45,7 @@ impl Problem {
             0 => format!("Related: {text}"),
             more => format!("Related ({more} more in 'systole doctor'): {text}"),
         });
-        [list("Down", &self.down), list("Cannot fail over", &(&self.blocked - &self.down)), related]
+        [list("Down", &self.down).or_else(|| list("Cannot fail over", &self.blocked)), related]
             .into_iter()
             .flatten()
             .collect()
@@ -125,6 +125,7 @@ pub fn problems(cluster: Cluster<'_>) -> Vec<Problem> {
             *rank != Rank::SecondCopy,
             it.down.is_empty(),
             !it.is_active,
+            it.root.number == UNTESTED,
             *rank,
             it.root.number,
         )

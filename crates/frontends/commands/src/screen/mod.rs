@@ -188,7 +188,7 @@ impl Screen<'_> {
         lines.extend(
             details
                 .iter()
-                .flat_map(|text| wrap(text, columns, if is_tight { 1 } else { 2 }))
+                .flat_map(|text| wrap(text, columns, if is_tight { 1 } else { 3 }))
                 .map(|line| dim(&line)),
         );
         lines.extend(root.caution.iter().flat_map(|text| wrap(text, columns, usize::MAX)));
@@ -196,6 +196,9 @@ impl Screen<'_> {
         let remedy = match (&root.remedy, root.risk) {
             (Remedy::Wait, _) => {
                 wrap(&format!("wait; '{command}' shows the progress"), columns - 3, usize::MAX)
+            }
+            (Remedy::Cleanup { .. }, risk) => {
+                vec!["fix the cause, then run".to_owned(), clean(&risk.label(&command))]
             }
             (Remedy::Steps(_), Risk::Interrupts) => {
                 wrap(&format!("{command} (may interrupt a service)"), columns - 3, usize::MAX)
