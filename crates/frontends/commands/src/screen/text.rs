@@ -51,13 +51,14 @@ fn next_word(text: &str, columns: usize) -> &str {
     &word[..fitting(word.chars(), columns)]
 }
 
-/// Breaks at spaces. If more than `most` lines are needed, the last one is shortened.
+/// Breaks at spaces. If more than `most` lines are needed, the end is cut off: a sentence without its middle can say the opposite.
 pub(super) fn wrap(text: &str, columns: usize, most: usize) -> Vec<String> {
     let text = clean(text);
     let (mut lines, mut rest) = (Vec::new(), text.trim());
     while !rest.is_empty() {
-        if lines.len() + 1 >= most {
-            lines.push(shorten(rest, columns));
+        if lines.len() + 1 >= most && width(rest) > columns {
+            let end = fitting(rest.chars(), columns.saturating_sub(ELLIPSIS.len()));
+            lines.push(format!("{}{ELLIPSIS}", &rest[..end]));
             break;
         }
         let mut end = next_word(rest, columns).len();
@@ -81,6 +82,11 @@ mod tests {
     #[test]
     fn a_command_stays_in_one_line() {
         assert_eq!(wrap("then run 'pcs stonith fence a'.", 24, 9), ["then run", "'pcs stonith fence a'."]);
+    }
+
+    #[test]
+    fn a_long_sentence_loses_its_end() {
+        assert_eq!(wrap("web cannot run on node1", 17, 1), ["web cannot run..."]);
     }
 
     proptest::proptest! {
