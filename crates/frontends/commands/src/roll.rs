@@ -98,7 +98,7 @@ pub struct Interruption {
     pub duration_ms: Option<u64>,
     pub began_ms: u64,
     /// Without those two operations, during which it may have served.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at_least_ms: Option<u64>,
 }
 
