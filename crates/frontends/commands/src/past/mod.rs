@@ -29,6 +29,7 @@ pub use self::explain::{explain, explain_down};
 use self::report::{Input, Report};
 pub use self::stored::{records, stored_events};
 use crate::clock;
+pub use view::incidents::own::distinct;
 
 #[derive(Default)]
 pub struct Past {

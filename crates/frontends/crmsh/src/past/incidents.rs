@@ -12,7 +12,7 @@ const PHRASES: [&str; 5] =
 /// Times and lines, for the nodes that are meant.
 pub fn incidents(past: &Past, is_meant: impl Fn(&str) -> bool + Copy) -> Vec<(i64, String)> {
     let mut found = Vec::new();
-    for event in view::incidents::own::distinct(&events(past)) {
+    for event in commands::past::distinct(&events(past)) {
         let is_wanted = match Data::of(event) {
             Data::View(it) => it.came.iter().copied().chain(it.lost.iter().map(|it| &*it.node)).any(is_meant),
             Data::FenceStarted(it) | Data::FenceDone(it) => is_meant(it.target),
