@@ -76,6 +76,8 @@ const MANNERS: &[Manner] = &[
     },
     Manner { page: PAGE, begins: ". /etc/os-release", hosts: ALL, at_once: true, after: &[ONLINE], ..PLAIN },
     Manner { page: "README.md", begins: "cargo ", hosts: &[HERE], ..PLAIN },
+    Manner { page: "README.md", begins: "systole status", file: Some("/root/sample-output"), ..PLAIN },
+    Manner { page: "README.md", begins: "systole incidents", file: Some("/root/sample-output"), ..PLAIN },
     Manner { page: "README.md", begins: "apt install", hosts: ALL, at_once: true, ..PLAIN },
     Manner { page: "README.md", begins: "systole demo", says: Some("WEB"), ..PLAIN },
     Manner { page: "README.md", begins: "eval \"$(systole demo env)", beside: true, ..PLAIN },
