@@ -170,7 +170,9 @@ impl Moment<'_> {
         // a transition that was aborted on its way, or waits for a fencing, is planned again
         let goes_on =
             self.targets().next().is_some() || old.plan.iter().any(|it| done.contains(&*it.resource));
-        let again = BTreeSet::from_iter(new.plan.iter().filter(|_| goes_on).map(|it| &it.resource));
+        // a recovery that is still due shows that the failure is still in the history
+        let pending = new.plan.iter().filter(|it| goes_on || it.verb == Verb::Recover);
+        let again = BTreeSet::from_iter(pending.map(|it| &it.resource));
         let lacks_result = starts.any(|it| !done.contains(&*it.resource) && !again.contains(&it.resource));
         !has_restarted && (!lacks_result || next.time_ms <= self.time_ms + QUIET)
     }

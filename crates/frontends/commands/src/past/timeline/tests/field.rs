@@ -116,8 +116,15 @@ fn check_causes(whole: &Past, nodes: &[Past], faults: &[Fault]) {
 
 /// Each stated range holds the real downtime, and only a gap excuses an omission.
 fn check_downtimes(past: &Past) {
-    let stated =
-        Vec::from_iter(listed(past).into_iter().flat_map(|it| it.outages).filter(|it| it.service == "web"));
+    // without a last sign of life, an outage has no upper limit, and may be as old as its incident
+    let outages = |incident: Incident| {
+        let time_ms = incident.time_ms;
+        incident.outages.into_iter().map(move |mut it| {
+            it.began_ms = it.began_ms.min(time_ms);
+            it
+        })
+    };
+    let stated = Vec::from_iter(listed(past).into_iter().flat_map(outages).filter(|it| it.service == "web"));
     let real = WEB.map(|(from, length)| (time_ms(from), time_ms(from) + length * 1000));
     let overlap = |it: &Outage, (from, to): (u64, u64)| {
         it.last_seen_ms.map_or(it.began_ms - TOLERANCE_MS, |it| it + TOLERANCE_MS) < to
