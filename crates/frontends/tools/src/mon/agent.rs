@@ -167,7 +167,8 @@ mod tests {
     fn operations_and_fencing_are_told() {
         let report = |action, status, code, expected| {
             let fields = [("node", "a"), ("resource", "r"), ("interval", "10000"), ("action", action)];
-            let result = [("status", status), ("exit_code", code), ("expected", expected)];
+            let result =
+                [("what", "operation_done"), ("status", status), ("exit_code", code), ("expected", expected)];
             let one = told(&event("operation", &[&fields[..], &result].concat()), false);
             one.map(|it| [it.task, it.description, it.rc, it.target_rc, it.status].join("|"))
                 .unwrap_or_default()
@@ -178,7 +179,7 @@ mod tests {
         assert_eq!(report("reload-agent", "Done", "0", ""), "start|OK|0|0|0");
         assert_eq!(report("monitor", "Done", "7", ""), "");
         assert_eq!(report("notify", "Done", "0", ""), "");
-        let fence = event("fence", &[("target", "b"), ("state", "done")]);
+        let fence = event("fence", &[("what", "fence_done"), ("target", "b"), ("state", "done")]);
         assert!(told(&fence, false).is_none());
         assert_eq!(told(&fence, true).expect("fencing").node, "b");
         assert!(told(&event("plan", &[]), true).is_none());
