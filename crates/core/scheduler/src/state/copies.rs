@@ -19,7 +19,7 @@ pub fn extra_copies(model: &Model) -> Vec<ExtraCopies> {
     search(model, true)
 }
 
-/// The same whoever has started them, and the instances beyond `clone-max` that a probe has found.
+/// The same regardless of what started them, and the instances beyond `clone-max` that a probe has found.
 pub fn all_extra_copies(model: &Model) -> Vec<ExtraCopies> {
     let mut found = search(model, false);
     for it in model.resources.values().filter(|it| !it.removed && !it.unique) {

@@ -13,7 +13,7 @@ pub const METRICS: &[(&str, &[&str], &str)] = &[
     (
         "service_too_many_copies",
         &["service"],
-        "1 if a service has more copies or primaries than allowed, whoever has started them.",
+        "1 if a service has more copies or primaries than allowed, regardless of what started them.",
     ),
     (
         "service_failover",

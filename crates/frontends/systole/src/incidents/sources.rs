@@ -21,7 +21,7 @@ pub fn read(paths: &[&Path], period: &RangeInclusive<u64>) -> Result<(Past, Opti
     if !paths.is_empty() {
         return Ok((of_files(paths)?, None));
     }
-    // Standard input may belong to a calling script. A file is opened anew, which consumes nothing, and a pipe is a last resort.
+    // Standard input may belong to a calling script. A file is reopened, which consumes nothing, and a pipe is a last resort.
     if Path::new(STDIN).is_file()
         && let Ok(past) = of_files(&[STDIN.as_ref()])
     {
