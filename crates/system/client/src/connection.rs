@@ -273,7 +273,8 @@ fn program() -> Option<String> {
 fn refused(path: &Path, error: &std::io::Error) -> Error {
     match error.kind() {
         ErrorKind::PermissionDenied => Error::Permission { path: path.to_path_buf() },
-        ErrorKind::NotFound | ErrorKind::ConnectionRefused => Error::NotRunning {
+        // reset: the daemon ended while this connection was in its backlog, and nothing has been sent yet
+        ErrorKind::NotFound | ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => Error::NotRunning {
             path: path.to_path_buf(),
             hint:
                 "start it with `systemctl start systole` or `systole daemon`, or name another node's socket \
@@ -286,4 +287,22 @@ fn refused(path: &Path, error: &std::io::Error) -> Error {
 
 fn broken(path: &Path, message: impl ToString) -> Error {
     Error::Broken { path: path.to_path_buf(), message: message.to_string() }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::net::{UnixListener, UnixStream};
+
+    use super::*;
+
+    #[test]
+    fn a_daemon_that_ends_before_it_accepts_is_not_running() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("api.sock");
+        let daemon = UnixListener::bind(&path).unwrap();
+        let mut stream = UnixStream::connect(&path).unwrap();
+        drop(daemon);
+        let error = std::io::Read::read(&mut stream, &mut [0]).unwrap_err();
+        assert!(matches!(refused(&path, &error), Error::NotRunning { .. }), "{error}");
+    }
 }
