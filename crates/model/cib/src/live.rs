@@ -2,6 +2,7 @@
 //! text and paths in between. The result is the one that the same elements would have as a request.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use xml::{Document, NodeId};
 
@@ -33,7 +34,8 @@ impl CibDocument {
     /// Makes all these changes with one step of `num_updates`, or none if everything is so already.
     pub fn write_histories(&mut self, changes: &[HistoryChange<'_>]) -> Applied {
         self.edit_status(|document, status| {
-            changes.iter().filter(|change| write(document, status, change)).count() > 0
+            let mut index = Index::new(document, status, changes);
+            changes.iter().filter(|change| write(document, status, change, index.of(change))).count() > 0
         })
     }
 
@@ -41,9 +43,10 @@ impl CibDocument {
     /// stands in is there afterwards, even if the history itself came and went meanwhile.
     pub fn write_histories_late(&mut self, changes: &[HistoryChange<'_>]) {
         self.edit_status(|document, status| {
+            let mut index = Index::new(document, status, changes);
             for change in changes {
                 resources_of(document, status, &change.node, &mut false);
-                write(document, status, change);
+                write(document, status, change, index.of(change));
             }
             // no step of its own
             false
@@ -77,11 +80,41 @@ impl CibDocument {
     }
 }
 
-fn write(document: &mut Document, status: NodeId, change: &HistoryChange<'_>) -> bool {
-    let Some(element) = &change.element else { return remove(document, status, change) };
-    let mut changed = false;
+/// The `lrm_resource` of each change, by node and resource. A search for each would be quadratic in a join round.
+struct Index<'a>(BTreeMap<&'a str, BTreeMap<&'a str, Option<NodeId>>>);
+
+impl<'a> Index<'a> {
+    fn new(document: &Document, status: NodeId, changes: &'a [HistoryChange<'_>]) -> Index<'a> {
+        let mut index = Index(BTreeMap::new());
+        changes.iter().for_each(|change| _ = index.of(change));
+        for (node, wanted) in &mut index.0 {
+            let state = find(document, status, "node_state", node).map(|it| document.element(it));
+            let resources = state.and_then(|it| it.child("lrm")?.child("lrm_resources"));
+            for resource in resources.into_iter().flat_map(|it| it.children_named("lrm_resource")) {
+                if let Some(place) = resource.attr("id").and_then(|id| wanted.get_mut(id)) {
+                    place.get_or_insert(resource.id());
+                }
+            }
+        }
+        index
+    }
+
+    fn of(&mut self, change: &'a HistoryChange<'_>) -> &mut Option<NodeId> {
+        self.0.entry(&change.node).or_default().entry(&change.resource).or_default()
+    }
+}
+
+/// `place`: the `lrm_resource`, before and after.
+fn write(
+    document: &mut Document,
+    status: NodeId,
+    change: &HistoryChange<'_>,
+    place: &mut Option<NodeId>,
+) -> bool {
+    let Some(element) = &change.element else { return place.take().map(|it| document.remove(it)).is_some() };
+    let mut changed = place.is_none();
     let resources = resources_of(document, status, &change.node, &mut changed);
-    let resource = with_id(document, resources, "lrm_resource", &change.resource, &mut changed);
+    let resource = *place.get_or_insert_with(|| document.append_element(resources, "lrm_resource"));
     changed |= assign(document, resource, &element.attributes);
     write_entries(document, resource, &element.entries) || changed
 }
@@ -94,14 +127,6 @@ fn resources_of(document: &mut Document, status: NodeId, node: &str, changed: &m
         document.set_attribute(lrm, "id", node);
     }
     only(document, lrm, "lrm_resources", changed)
-}
-
-fn remove(document: &mut Document, status: NodeId, change: &HistoryChange<'_>) -> bool {
-    let found = find(document, status, "node_state", &change.node)
-        .and_then(|state| document.child(state, "lrm"))
-        .and_then(|lrm| document.child(lrm, "lrm_resources"))
-        .and_then(|resources| find(document, resources, "lrm_resource", &change.resource));
-    found.map(|resource| document.remove(resource)).is_some()
 }
 
 /// The children become these entries, in this order.
@@ -247,6 +272,19 @@ mod tests {
         assert!(document.write_histories(std::slice::from_ref(&gone)).changed());
         assert!(!document.write_histories(&[gone]).changed());
         assert_eq!(document.version().num_updates, 2);
+    }
+
+    #[test]
+    fn a_resource_may_come_and_go_within_one_batch() {
+        let mut document = CibDocument::empty("pacemaker-3.0", "3.16.1");
+        let gone = HistoryChange { element: None, ..change(&[]) };
+        document.write_histories(&[
+            change(&[("a", "0")]),
+            gone,
+            change(&[("b", "0")]),
+            change(&[("c", "0")]),
+        ]);
+        assert_eq!(status(&document), resource("<lrm_rsc_op id=\"c\" rc-code=\"0\"/>"));
     }
 
     #[test]
