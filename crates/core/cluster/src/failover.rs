@@ -40,6 +40,10 @@ pub struct Loss {
     /// When its devices answered "off", if that was the proof.
     pub answered: Option<u64>,
     pub ring: u64,
+    /// The end of the first join round without it.
+    pub joined: Option<u64>,
+    /// The first request to fence it.
+    pub requested: Option<u64>,
     pub fenced: Option<u64>,
     pub devices: Vec<String>,
     /// What ran there, and when it was started or promoted elsewhere.
@@ -59,6 +63,8 @@ impl Loss {
             ("silence".to_owned(), Some(self.silent)),
             (format!("status check ({devices}: off)"), self.answered),
             ("ring".to_owned(), Some(self.ring)),
+            ("join round".to_owned(), self.joined),
+            ("fencing decision".to_owned(), self.requested),
             (fence, self.fenced),
             (Op::Start.to_string(), running),
         ];

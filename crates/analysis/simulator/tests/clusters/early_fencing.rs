@@ -78,10 +78,30 @@ fn a_host_without_power_is_replaced_as_soon_with_any_token() {
         let timeline = loss.timeline(loss.resources["WEB"]);
         assert!(
             timeline
-                .contains("silence 0.45 s, status check (fence: off) 0.30 s, ring 0.20 s, fence (already"),
+                .contains("silence 0.45 s, status check (fence: off) 0.30 s, ring 0.20 s, join round 0.0")
+                && timeline.contains("fence (already off)"),
             "{timeline}"
         );
     }
+}
+
+#[test]
+fn a_slow_join_round_is_not_blamed_on_the_fence_device() {
+    let mut world = started(3, 1);
+    world.request("node1", demo::load(demo::CONFIGURATION));
+    settled(&mut world, 60_000);
+    world.use_ring(1650);
+    world.run_ring(3000);
+    world.freeze("node2");
+    world.power_off("node1");
+    world.run_ring(15_000);
+    world.thaw("node2");
+    world.run_ring(30_000);
+    let loss = &world.node("node3").status().failover.expect("there is a ring").losses[0];
+    let (round, timeline) = (loss.joined.unwrap() - loss.ring, loss.timeline(None));
+    assert!(round > 10_000 && loss.fenced.unwrap() - loss.requested.unwrap() < 5000, "{timeline}");
+    let steps = format!("join round {}, fencing decision", cluster::ring::seconds(round));
+    assert!(timeline.contains(&steps), "{timeline}");
 }
 
 #[test]

@@ -24,6 +24,12 @@ impl Losses {
     pub fn observe(&mut self, event: &EventKind, now: u64) {
         for (since, loss) in self.open.values_mut() {
             match event {
+                EventKind::Joined { .. } => _ = loss.joined.get_or_insert(now - *since),
+                EventKind::FenceStarted(record)
+                    if loss.fenced.is_none() && record.takes_down() && record.target == loss.node =>
+                {
+                    loss.requested.get_or_insert(now - *since);
+                }
                 EventKind::FenceDone(record)
                     if record.state == FenceState::Done
                         && record.takes_down()
@@ -78,6 +84,8 @@ impl Outputs {
             silent,
             answered: None,
             ring,
+            joined: None,
+            requested: None,
             fenced: None,
             devices: Vec::new(),
             resources: active.map(|(id, _)| (id.clone(), None)).collect(),
