@@ -23,6 +23,9 @@ use crate::remote::host::is_connection;
 /// The longest that a shutdown waits for the confirmations of a join round, in milliseconds.
 const CONFIRMATION_WAIT: u64 = 5000;
 
+/// The interval that an additional probe passes to a promotable instance without a monitor, in milliseconds.
+const NOMINAL_INTERVAL: u32 = 60_000;
+
 /// What one pass has dispatched. It takes effect in this order.
 #[derive(Default)]
 struct Batch {
@@ -298,7 +301,8 @@ impl Runner {
         let planned = self.walker.graph().actions().find(is_monitor).map(Action::interval);
         let running =
             facts.history().resource(&key.node, &key.resource)?.entries.values().map(|it| it.interval).max();
-        planned.or(running.filter(|it| *it > 0).and_then(|it| it.try_into().ok()))
+        let nominal = probe.meta("promoted_max").map(|_| NOMINAL_INTERVAL);
+        planned.or(running.filter(|it| *it > 0).and_then(|it| it.try_into().ok())).or(nominal)
     }
 
     /// Whether the plan neither connects to a remote node again nor has anything left to do there, fencing included,
