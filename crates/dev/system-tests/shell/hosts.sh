@@ -29,6 +29,7 @@ prepare_host() {
         echo "127.0.1.1 $HOSTNAME" >>/etc/hosts
         for node in node{1..6}; do echo "$(address "$node") $node"; done >>/etc/hosts
         echo hacluster:secret | chpasswd
+        install_agent fence_lab /usr/sbin/fence_apc
         install_agent fence_lab /usr/sbin/fence_apc_snmp
         install_agent fence_lab /usr/sbin/fence_ipmilan
         ;;
