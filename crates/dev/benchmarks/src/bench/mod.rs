@@ -8,7 +8,7 @@ pub mod tools;
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{Command, Stdio};
 
 use generate::{Cluster, Shape};
 
@@ -27,30 +27,17 @@ struct Taken {
     memory: f64,
 }
 
+#[derive(clap::Args)]
 pub struct Options {
-    /// Counted runs of each side.
+    /// Runs of each side
+    #[arg(long, value_name = "N", default_value_t = 3)]
     runs: usize,
-    /// Only clusters whose name contains this.
+    /// Only clusters whose name contains this
+    #[arg(long, value_name = "TEXT")]
     only: Option<String>,
-    /// Leave out a run that would take longer than this many seconds.
+    /// Leave out a run that takes longer
+    #[arg(long, value_name = "SECONDS", default_value_t = 120)]
     limit: u64,
-}
-
-impl Options {
-    pub fn parse(words: &[&str]) -> Result<Options, String> {
-        let mut options = Options { runs: 3, only: None, limit: 120 };
-        let mut words = words.iter();
-        while let Some(word) = words.next() {
-            let mut value = || words.next().ok_or_else(|| format!("{word} needs a value"));
-            match *word {
-                "--runs" => options.runs = value()?.parse().map_err(|_| "--runs needs a number")?,
-                "--only" => options.only = Some((*value()?).to_owned()),
-                "--limit" => options.limit = value()?.parse().map_err(|_| "--limit needs seconds")?,
-                other => return Err(format!("unknown option {other:?} of bench scheduler")),
-            }
-        }
-        Ok(options)
-    }
 }
 
 /// The clusters that are measured.
@@ -76,11 +63,7 @@ fn clusters() -> Vec<Cluster> {
 }
 
 /// `bench scheduler`: one scheduler run of each cluster, ours and the reference's in turn.
-pub fn scheduler(root: &Path, options: &Options) -> ExitCode {
-    test_support::report::exit(measure_all(root, options).map(|()| true))
-}
-
-fn measure_all(root: &Path, options: &Options) -> Result<(), String> {
+pub fn scheduler(root: &Path, options: &Options) -> Result<(), String> {
     if !Path::new("/usr/bin/time").exists() {
         return Err("/usr/bin/time is needed: install Debian's package time".into());
     }

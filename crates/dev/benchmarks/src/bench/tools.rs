@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Instant;
 
 use system_tests::figures::median;
@@ -23,23 +23,8 @@ pub(super) const CALLS: [(&str, &[&str]); 4] = [
 /// Resources, and the milliseconds that a call may take.
 const SIZES: [(usize, f64); 2] = [(100, 10.0), (1000, 60.0)];
 
-/// Reads the options: the number of runs of each side.
-pub fn runs(words: &[&str]) -> Result<usize, String> {
-    match words {
-        [] => Ok(21),
-        ["--runs", number] => {
-            number.parse().ok().filter(|number| *number > 0).ok_or_else(|| "--runs needs a number".to_owned())
-        }
-        _ => Err("bench tools knows only --runs N".to_owned()),
-    }
-}
-
 /// Measures all calls in turn; fails if one is slower than it may be.
-pub fn run(root: &Path, runs: usize) -> ExitCode {
-    test_support::report::exit(measure(root, runs))
-}
-
-fn measure(root: &Path, runs: usize) -> Result<bool, String> {
+pub fn run(root: &Path, runs: usize) -> Result<bool, String> {
     let program = test_support::program::binary(root)?;
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
     let reference = Path::new(REFERENCE).join("crm_mon").exists();

@@ -8,9 +8,9 @@ use system_tests::corosync::Settings;
 use system_tests::figures::median;
 use system_tests::lab::steps::{replace, settle, timed, wait_running};
 use system_tests::lab::{self, INSTALLED, dummy};
-use test_support::packages;
 
 use crate::page::figure::Figure;
+use crate::sides::Sides;
 
 /// Commands that wait for nothing. `{}` is the number of the run, so that each run changes something.
 const COMMANDS: [&str; 10] = [
@@ -30,12 +30,8 @@ const RESOURCES: usize = 100;
 const RUNS: usize = 5;
 
 /// `this` spares the release build. Without `all`, only one command of each kind is timed.
-pub fn figures(root: &Path, this: Option<&str>, all: bool) -> Result<Vec<Figure>, String> {
-    packages::install(&[&packages::REFERENCE[..], &["pcs", "crmsh"]].concat())?;
-    let program: PathBuf = match this {
-        Some(path) => std::fs::canonicalize(path).map_err(|error| format!("{path}: {error}"))?,
-        None => test_support::program::binary(root)?,
-    };
+pub fn figures(root: &Path, this: Option<PathBuf>, all: bool) -> Result<Vec<Figure>, String> {
+    let program = Sides { this, baseline: None, reference: true }.prepare(root)?;
     let lines = &COMMANDS[..if all { COMMANDS.len() } else { 3 }];
     let of = |peer| measure(peer, &program, lines).map_err(|error| format!("{peer}: {error}"));
     let (own, reference) = (of(SYSTOLE)?, of(INSTALLED)?);

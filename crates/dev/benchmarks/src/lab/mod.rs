@@ -4,158 +4,49 @@ pub mod dialects;
 mod series;
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::path::Path;
 use std::time::Instant;
 
-use system_tests::cluster;
+use clap::builder::RangedU64ValueParser;
 use system_tests::figures::{compare, median, stolen};
-use system_tests::lab::{INSTALLED, SCENARIOS, Scenario};
-use test_support::hosts::HIDDEN;
-use test_support::packages;
+use system_tests::lab::{SCENARIOS, Scenario};
 use test_support::report::Report;
 
 pub use series::Series;
 
 use crate::page::figure::{Figure, PACEMAKER, SYSTOLE};
+use crate::sides::{Side, Sides};
 
-/// What is to be played.
-#[derive(Debug, Clone, Default)]
+#[derive(clap::Args)]
 pub struct Options {
-    reference: bool,
+    #[command(flatten)]
+    sides: Sides,
+    /// Play this scenario instead of all; may be given several times
+    #[arg(long, value_name = "SCENARIO", value_parser = SCENARIOS.map(|it| it.name))]
     only: Vec<String>,
+    /// Play each so often, and print medians
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = RangedU64ValueParser::<usize>::from(1..))]
     runs: usize,
-    /// The number of the first run, from which scenarios draw.
+    /// The number of the first run; survive draws its cluster from that number
+    #[arg(long, value_name = "N", default_value_t = 0)]
     first: usize,
-    /// What hosts run instead of this checkout's release build.
-    program: Option<PathBuf>,
-    /// Another build, whose clusters alternate with those of this one.
-    baseline: Option<PathBuf>,
-}
-
-/// What a cluster runs, of the two things that are compared.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Side {
-    This,
-    Reference,
-    Baseline,
-}
-
-impl Side {
-    fn peer(self) -> &'static str {
-        if self == Side::Reference { INSTALLED } else { cluster::SYSTOLE }
-    }
-
-    fn name(self) -> &'static str {
-        match self {
-            Side::This => "systole",
-            Side::Reference => "reference",
-            Side::Baseline => "baseline",
-        }
-    }
 }
 
 impl Options {
-    pub fn parse(words: &[&str]) -> Result<Options, String> {
-        let mut options = Options { runs: 1, ..Options::default() };
-        let mut words = words.iter();
-        while let Some(word) = words.next() {
-            match *word {
-                "--reference" => options.reference = true,
-                "--only" => options.only.push(known(words.next().ok_or("--only needs a scenario")?)?),
-                "--this" => options.program = Some(program(words.next())?),
-                "--baseline" => options.baseline = Some(program(words.next())?),
-                "--runs" => {
-                    let count = words.next().and_then(|count| count.parse().ok());
-                    options.runs = count.filter(|count| *count > 0).ok_or("--runs needs a number")?;
-                }
-                "--first" => {
-                    let number = words.next().and_then(|number| number.parse().ok());
-                    options.first = number.ok_or("--first needs a number")?;
-                }
-                other => return Err(format!("unknown option {other:?} of lab")),
-            }
-        }
-        if options.baseline.is_some() && options.reference {
-            return Err("--baseline cannot be combined with --reference".to_owned());
-        }
-        Ok(options)
-    }
-
     fn wants(&self, scenario: &Scenario) -> bool {
         self.only.is_empty() || self.only.iter().any(|name| name == scenario.name)
     }
-
-    /// In the order in which they play this run. Two builds take turns at being first.
-    fn sides(&self, run: usize) -> &'static [Side] {
-        match self.baseline {
-            Some(_) if run.is_multiple_of(2) => &[Side::This, Side::Baseline],
-            Some(_) => &[Side::Baseline, Side::This],
-            None if self.reference => &[Side::This, Side::Reference],
-            None => &[Side::This],
-        }
-    }
-}
-
-/// What `lab --help` prints.
-pub fn help() -> String {
-    let scenarios = SCENARIOS.map(|scenario| scenario.name).join(", ");
-    format!(
-        "cargo xtask lab [--reference] [--this PROGRAM] [--baseline PROGRAM] [--only SCENARIO]... [--runs N] [--first N]
-
-As root, makes three hosts on this machine, boots Corosync and the manager on them, and times scenarios. A watcher outside the
-cluster checks that nothing exclusive is active on two hosts at once. Without --only every scenario is played.
-
-  --reference      play each also on the reference stack, in turn, and print both with their ratios
-  --this PROGRAM   hosts run this one instead of this checkout's release build
-  --baseline PROGRAM
-                   play each also on a cluster of this program, in turn, and print both with their ratios
-  --only SCENARIO  this one; may be given several times
-  --runs N         play each so often, and print medians
-  --first N        number the runs from N, not 0: survive draws its cluster from that number
-
-Scenarios: {scenarios}
-
-  cargo xtask lab --reference --runs 5 --only cold-start --only standby
-{}", series::HELP
-    )
-}
-
-/// The program that an option names.
-fn program(path: Option<&&str>) -> Result<PathBuf, String> {
-    let path = Path::new(path.ok_or("--this and --baseline need a program")?);
-    let found = path.canonicalize().map_err(|error| format!("{}: {error}", path.display()))?;
-    match HIDDEN.iter().find(|folder| found.starts_with(folder)) {
-        Some(folder) => {
-            Err(format!("the hosts have a {folder} of their own: put {} elsewhere", found.display()))
-        }
-        None => Ok(found),
-    }
-}
-
-fn known(name: &str) -> Result<String, String> {
-    if SCENARIOS.iter().any(|scenario| scenario.name == name) {
-        return Ok(name.to_owned());
-    }
-    let all: Vec<&str> = SCENARIOS.iter().map(|scenario| scenario.name).collect();
-    Err(format!("no scenario {name:?}; there are: {}", all.join(", ")))
-}
-
-/// Installs what is needed; gives the program that hosts run.
-fn ready(root: &Path, program: Option<&Path>, reference: bool) -> Result<PathBuf, String> {
-    packages::ready(if reference { &packages::REFERENCE } else { &[] })?;
-    program.map_or_else(|| test_support::program::binary(root), |program| Ok(program.to_path_buf()))
 }
 
 /// `cargo xtask lab`.
-pub fn run(root: &Path, options: &Options) -> ExitCode {
+pub fn run(root: &Path, options: &Options) -> bool {
     let mut report = Report::default();
-    match ready(root, options.program.as_deref(), options.reference) {
+    match options.sides.prepare(root) {
         Ok(binary) => drop(play(&binary, options, &mut report)),
         Err(why) if !test_support::is_root() => report.skip("lab", why),
         Err(why) => report.fail(format!("lab: {why}"), 1),
     }
-    if report.close(false) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    report.close(false)
 }
 
 /// All figures: what was measured, by scenario's words and side.
@@ -167,9 +58,9 @@ fn play(binary: &Path, options: &Options, report: &mut Report) -> Figures {
     let mut order: Vec<&'static str> = Vec::new();
     let wanted: Vec<&Scenario> = SCENARIOS.iter().filter(|one| options.wants(one)).collect();
     for run in (options.first..).take(options.runs) {
-        for side in options.sides(run) {
-            let baseline = options.baseline.as_deref().filter(|_| *side == Side::Baseline);
-            on_one_cluster(*side, run, baseline.unwrap_or(binary), &wanted, &mut figures, &mut order, report);
+        for side in options.sides.in_turn(run) {
+            let program = options.sides.program(side, binary);
+            on_one_cluster(side, run, program, &wanted, &mut figures, &mut order, report);
         }
     }
     print(&figures, &order, options);
@@ -182,9 +73,9 @@ pub fn figures(
     scenarios: &[&str],
     rows: &[(&'static str, &str)],
 ) -> Result<Vec<Figure>, String> {
-    let only = scenarios.iter().map(|name| known(name)).collect::<Result<_, _>>()?;
-    let options = Options { reference: true, only, runs: 3, ..Options::default() };
-    let measured = play(&ready(root, None, true)?, &options, &mut Report::default());
+    let only = scenarios.iter().map(ToString::to_string).collect();
+    let options = Options { sides: Sides { reference: true, ..Sides::default() }, only, runs: 3, first: 0 };
+    let measured = play(&options.sides.prepare(root)?, &options, &mut Report::default());
     let mut figures = Vec::new();
     for (what, row) in rows {
         for (side, column) in [(Side::This, SYSTOLE), (Side::Reference, PACEMAKER)] {
@@ -247,7 +138,7 @@ fn print(figures: &Figures, order: &[&'static str], options: &Options) {
     println!("\nmedians of {} run(s), in seconds unless said", options.runs);
     for what in order {
         let values = |side| figures.get(&(*what, side)).map_or(&[][..], Vec::as_slice);
-        if options.baseline.is_some() {
+        if options.sides.baseline.is_some() {
             println!(
                 "  {what}: {}",
                 beside_baseline(values(Side::This), values(Side::Baseline), options.runs)
@@ -261,7 +152,7 @@ fn print(figures: &Figures, order: &[&'static str], options: &Options) {
             (Some(own), Some(other)) if own > 0.0 => {
                 println!("  {what}: {own:.2}; reference {other:.2} ({:.1} times)", other / own);
             }
-            (own, None) if !options.reference => println!("  {what}: {}", text(own)),
+            (own, None) if !options.sides.reference => println!("  {what}: {}", text(own)),
             (own, other) => println!("  {what}: {}; reference {}", text(own), text(other)),
         }
     }
@@ -294,13 +185,9 @@ mod tests {
     }
 
     #[test]
-    fn a_baseline_excludes_the_reference() {
-        let parse = |more: &[&str]| Options::parse(&[&["--baseline", "/bin/sh"], more].concat());
-        let options = parse(&[]).unwrap();
-        assert_eq!(
-            [options.sides(0), options.sides(1)],
-            [[Side::This, Side::Baseline], [Side::Baseline, Side::This]]
-        );
-        assert!(parse(&["--reference"]).unwrap_err().contains("cannot be combined"));
+    fn two_builds_take_turns_at_being_first() {
+        let sides = Sides { baseline: Some("other".into()), ..Sides::default() };
+        assert_eq!(sides.in_turn(0), [Side::This, Side::Baseline]);
+        assert_eq!(sides.in_turn(1), [Side::Baseline, Side::This]);
     }
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::thread::sleep;
 use std::time::Duration;
 
+use clap::value_parser;
 use serde_json::{Value, json};
 use system_tests::cluster::Cluster;
 use system_tests::corosync::Settings;
@@ -18,77 +19,53 @@ use system_tests::lab::watcher::Watcher;
 use system_tests::lab::{self, steps};
 use test_support::hosts::Namespaces;
 
-use super::Side;
-
-pub const HELP: &str = "
-cargo xtask lab series losses|pauses [--count N] [--token MS] [--hosts N] [--links N] [--ping MS] [--reference]
-    [--this PROGRAM] [--into FOLDER]
-
-With early fencing and a power switch that takes 0.3 s, a random host loses power, or stands still for 0.1 to 3 s, until the
-series has N results (100). No other host may be lost, nor quorum, and no paused host fenced early. Results are kept in
-FOLDER (target/lab-series): the same command goes on from there, also several times side by side.
-
-  cargo xtask lab series losses --count 1000 --token 1000
-";
+use crate::sides::{self, Side, Sides};
 
 /// A cluster is replaced after so many results, so that its fencing history and logs stay small.
 const PER_CLUSTER: usize = 50;
 
+/// Many power losses or pauses with early fencing
+///
+/// With a power switch that takes 0.3 s, a random host loses power, or stalls for 0.1 to 3 s. No other host may be lost, nor
+/// quorum, and no paused host fenced early. The same command resumes a series, also several times side by side.
+#[derive(clap::Args)]
 pub struct Series {
+    #[arg(value_parser = ["losses", "pauses"])]
     kind: String,
+    /// Continue until the series has so many results
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = value_parser!(u32).range(1..=1_000_000))]
     count: u32,
+    #[arg(long, value_name = "MS", default_value_t = 1000, value_parser = value_parser!(u32).range(1000..=30_000))]
     token: u32,
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u32).range(2..=9))]
     hosts: u32,
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = value_parser!(u32).range(1..=8))]
     links: u32,
+    #[arg(long, value_name = "MS", default_value_t = 200, value_parser = value_parser!(u32).range(200..=1000))]
     ping: u32,
-    side: Side,
-    program: Option<PathBuf>,
+    /// Measure Pacemaker instead; only for losses
+    #[arg(long)]
+    reference: bool,
+    /// Measure this program instead of the checkout's release build
+    #[arg(long, value_name = "PROGRAM", value_parser = sides::program)]
+    this: Option<PathBuf>,
+    /// Where the results are kept
+    #[arg(long = "into", default_value_os_t = test_support::workspace_root().join("target/lab-series"))]
     folder: PathBuf,
 }
 
 impl Series {
-    pub fn parse(root: &Path, words: &[&str]) -> Result<Series, String> {
-        let [kind @ ("losses" | "pauses"), words @ ..] = words else {
-            return Err("lab series needs 'losses' or 'pauses'".to_owned());
-        };
-        let (kind, folder) = ((*kind).to_owned(), root.join("target/lab-series"));
-        let mut series = Series {
-            kind,
-            count: 100,
-            token: 1000,
-            hosts: 3,
-            links: 1,
-            ping: 200,
-            side: Side::This,
-            program: None,
-            folder,
-        };
-        let mut words = words.iter();
-        while let Some(word) = words.next() {
-            let mut number = |least: u32, most: u32| {
-                let number = words.next().and_then(|text| text.parse().ok());
-                number
-                    .filter(|it| (least..=most).contains(it))
-                    .ok_or(format!("{word} needs a number from {least} to {most}"))
-            };
-            match *word {
-                "--count" => series.count = number(1, 1_000_000)?,
-                "--token" => series.token = number(1000, 30_000)?,
-                "--hosts" => series.hosts = number(2, 9)?,
-                "--links" => series.links = number(1, 8)?,
-                "--ping" => series.ping = number(200, 1000)?,
-                "--reference" if series.kind == "losses" => series.side = Side::Reference,
-                "--this" => series.program = Some(super::program(words.next())?),
-                "--into" => series.folder = words.next().ok_or("--into needs a folder")?.into(),
-                other => return Err(format!("unknown option {other:?} of lab series {}", series.kind)),
-            }
-        }
-        Ok(series)
+    fn side(&self) -> Side {
+        if self.reference { Side::Reference } else { Side::This }
     }
 
     /// True if nothing went wrong in the whole series.
     pub fn run(&self, root: &Path) -> Result<bool, String> {
-        let binary = super::ready(root, self.program.as_deref(), self.side == Side::Reference)?;
+        if self.reference && self.kind != "losses" {
+            return Err("--reference works only with 'lab series losses'".to_owned());
+        }
+        let binary =
+            Sides { this: self.this.clone(), baseline: None, reference: self.reference }.prepare(root)?;
         while !self.is_complete() {
             self.on_one_cluster(&binary).map_err(|error| error.to_string())?;
         }
@@ -99,7 +76,7 @@ impl Series {
         let Series { kind, token, hosts, links, ping, .. } = self;
         self.folder.join(format!(
             "{}-{kind}-token{token}-hosts{hosts}-links{links}-ping{ping}.jsonl",
-            self.side.name()
+            self.side().name()
         ))
     }
 
@@ -114,7 +91,7 @@ impl Series {
     fn on_one_cluster(&self, binary: &Path) -> io::Result<()> {
         let quorum = if self.hosts == 2 { vec!["two_node: 1".to_owned()] } else { Vec::new() };
         let settings = Settings { token: self.token, quorum, quick_links: self.links, ping: self.ping };
-        let cluster = lab::start(binary, self.side.peer(), self.hosts as usize, &settings)?;
+        let cluster = lab::start(binary, self.side().peer(), self.hosts as usize, &settings)?;
         let watcher = Watcher::start(Arc::clone(&cluster.hosts), Duration::from_millis(100));
         cluster.run("node1", "prepare_early").inspect_err(|_| print!("{}", cluster.state()))?;
         fs::create_dir_all(&self.folder)?;

@@ -54,6 +54,19 @@ pub fn outages(figures: &[Figure], columns: &[(&str, &str)]) -> String {
     })
 }
 
+/// Medians with at least two significant digits. The figures of a column follow each other.
+pub fn by_column(figures: &[Figure]) -> String {
+    let mut columns = Vec::from_iter(figures.iter().map(|it| it.column.as_str()));
+    columns.dedup();
+    let cell = |runs: Vec<f64>| {
+        let value = median(&runs);
+        format!("{value:.*}", [10.0, 1.0, 0.1, 0.01].into_iter().filter(|it| value < *it).count())
+    };
+    table(["measurement"].into_iter().chain(columns.iter().copied()), figures, |row| {
+        columns.iter().map(|column| values(figures, row, column).map(cell).unwrap_or_default()).collect()
+    })
+}
+
 fn values(figures: &[Figure], row: &str, column: &str) -> Option<Vec<f64>> {
     let runs = figures.iter().filter(|it| it.row == row && it.column == column);
     Some(Vec::from_iter(runs.map(|it| it.value))).filter(|it| !it.is_empty())

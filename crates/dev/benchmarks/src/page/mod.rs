@@ -9,7 +9,7 @@ use std::path::Path;
 
 use test_support::program;
 
-use crate::{bench, lab};
+use crate::{bench, lab, scale};
 use figure::{Figure, PACEMAKER};
 
 const WEB: [(&str, &str); 4] = [
@@ -50,6 +50,9 @@ const LAB: [(&str, &str); 6] = [
     ),
 ];
 
+/// Nodes, resources, and whether Pacemaker is measured too.
+const SIZES: [(u8, u16, bool); 3] = [(8, 100, true), (16, 500, false), (32, 1000, false)];
+
 type Measured = Result<Vec<Figure>, String>;
 
 pub fn run(root: &Path) -> Result<bool, String> {
@@ -67,12 +70,16 @@ pub fn run(root: &Path) -> Result<bool, String> {
         part("commands", &|| lab::dialects::figures(root, None, false)),
         part("incidents", &|| bench::incidents::figures(root)),
     ];
+    let large = SIZES.map(|(nodes, resources, reference)| {
+        part(&format!("scale-{nodes}"), &|| scale::figures(root, nodes, resources, reference))
+    });
     let joined =
         |parts: &[Measured]| parts.iter().cloned().collect::<Result<Vec<_>, _>>().map(|it| it.concat());
     let tables = [
         ("web", figure::outages(&web?, &WEB)),
         ("postgresql", figure::outages(&joined(&database)?, &POSTGRESQL)),
         ("manager", figure::side_by_side(&joined(&manager)?)),
+        ("scale", figure::by_column(&joined(&large)?)),
     ];
     let (path, failed) = (root.join("BENCHMARKS.md"), |error| format!("BENCHMARKS.md: {error}"));
     let page = fs::read_to_string(&path).map_err(failed)?;

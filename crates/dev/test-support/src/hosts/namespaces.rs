@@ -42,8 +42,8 @@ static SETS: AtomicUsize = AtomicUsize::new(0);
 /// The cgroup of what runs outside every host, named like one of theirs.
 const CLIENTS: &str = "clients";
 
-/// Hosts that know each other by name.
-const MOST_HOSTS: usize = 9;
+/// So many names resolve even in a smaller set of hosts.
+const KNOWN_NAMES: usize = 9;
 
 /// Directories of this machine that the hosts do not see, since each has an empty one there.
 pub const HIDDEN: [&str; 3] = ["/run", "/tmp", "/dev/shm"];
@@ -165,7 +165,8 @@ impl Namespaces {
     /// The hosts by their names, for `/etc/hosts`.
     fn addresses(&self) -> String {
         let one = |number: usize| format!("10.77.0.{number} node{number}\n");
-        format!("127.0.0.1 localhost\n{}", (1..=MOST_HOSTS).map(one).collect::<String>())
+        let count = self.hosts.len().max(KNOWN_NAMES);
+        format!("127.0.0.1 localhost\n{}", (1..=count).map(one).collect::<String>())
     }
 
     fn lan(&self) -> String {

@@ -3,7 +3,6 @@
 mod daemons;
 
 use std::path::Path;
-use std::process::ExitCode;
 use std::time::Instant;
 
 use daemons::{Daemons, NODES};
@@ -17,34 +16,21 @@ const SAMPLES: usize = 10;
 /// Resources that run during the rejoins.
 const STEADY_RESOURCES: usize = 10;
 
+#[derive(clap::Args)]
 pub struct Options {
+    /// How often a daemon leaves or crashes, and rejoins
+    #[arg(long, value_name = "N", default_value_t = 1000)]
     rejoins: usize,
+    /// How many resources are created and deleted
+    #[arg(long, value_name = "N", default_value_t = 10_000)]
     resources: usize,
 }
 
-impl Options {
-    pub fn parse(words: &[&str]) -> Result<Options, String> {
-        let mut options = Options { rejoins: 1000, resources: 10_000 };
-        for pair in words.chunks(2) {
-            let count = match pair[0] {
-                "--rejoins" => &mut options.rejoins,
-                "--resources" => &mut options.resources,
-                other => return Err(format!("unknown option {other:?} of bench endurance")),
-            };
-            let number = pair.get(1).and_then(|value| value.parse().ok());
-            *count = number.ok_or_else(|| format!("{} needs a number", pair[0]))?;
-        }
-        Ok(options)
-    }
-}
-
 /// Prints a table for each kind of work. Each has a new cluster.
-pub fn run(root: &Path, options: &Options) -> ExitCode {
-    let measured = test_support::program::binary(root).and_then(|binary| {
-        rejoins(&binary, options.rejoins)?;
-        resources(&binary, options.resources)
-    });
-    test_support::report::exit(measured.map(|()| true))
+pub fn run(root: &Path, options: &Options) -> Result<(), String> {
+    let binary = test_support::program::binary(root)?;
+    rejoins(&binary, options.rejoins)?;
+    resources(&binary, options.resources)
 }
 
 /// The third node leaves and crashes in turn.
