@@ -45,7 +45,10 @@ fn tests() -> Vec<Trial> {
     if other.is_some() {
         return tests;
     }
-    tests.extend(random_test::scripts().unwrap_or_else(|error| panic!("{error}")).into_iter().map(random));
+    let files = random_test::scripts().unwrap_or_else(|error| panic!("{error}"));
+    let runs =
+        files.iter().map(|it| Run::of_file(Manager::Systole, it).unwrap_or_else(|error| panic!("{error}")));
+    tests.extend(runs.chain(random_test::long_runs()).map(random));
     tests.extend(SCENARIOS.map(|scenario| {
         test(&format!("lab::{}", scenario.name), scenario.is_in_ci, &READY, move |binary, report| {
             lab(&scenario, binary, report)
@@ -78,8 +81,7 @@ fn test(
     Trial::ignorable_test(name, run).with_kind(if is_in_ci { "ci" } else { "full" })
 }
 
-fn random(file: PathBuf) -> Trial {
-    let run = Run::of_file(Manager::Systole, &file).unwrap_or_else(|error| panic!("{error}"));
+fn random(run: Run) -> Trial {
     let name = format!("random::{}", run.name());
     test(&name.clone(), run.name() == random_test::IN_CI, &READY, move |binary, report| {
         match run.play(binary, None) {

@@ -60,6 +60,9 @@ const BESIDE_THE_GATE: [&str; 9] = [
     "lab::thousand",
 ];
 
+/// The long runs of the random test. They are part of the gate, and need the machine.
+const LONG_RANDOM: &str = "random::seed";
+
 pub fn run(root: &Path) -> Result<Report, String> {
     let mut parts = common_parts(root, &test::STEPS);
     for arch in Arch::ALL {
@@ -169,7 +172,10 @@ fn with_system_tests(
 fn lanes(tests: Vec<String>) -> ([Vec<String>; 4], Vec<String>) {
     let (mut lanes, mut alone, mut dealt) = (<[Vec<String>; 4]>::default(), Vec::new(), 0);
     for test in tests {
-        if test == system::TWIN || BESIDE_THE_GATE.iter().any(|it| test.contains(it)) {
+        if test == system::TWIN
+            || test.starts_with(LONG_RANDOM)
+            || BESIDE_THE_GATE.iter().any(|it| test.contains(it))
+        {
             alone.push(test);
         } else if test.starts_with("lab::") {
             lanes[0].push(test);
@@ -303,11 +309,19 @@ mod tests {
 
     #[test]
     fn tests_that_need_the_machine_share_no_lane() {
-        let tests =
-            ["lab::losses", "live::pcs", "vms::drbd", "lab::links", "remote::node", "lab::idle", "twin::"];
+        let tests = [
+            "lab::losses",
+            "live::pcs",
+            "vms::drbd",
+            "lab::links",
+            "remote::node",
+            "lab::idle",
+            "random::seed1-3x100",
+            "twin::",
+        ];
         let (lanes, alone) = lanes(tests.map(str::to_owned).to_vec());
         assert_eq!(lanes, [&["lab::losses", "lab::links"][..], &["live::pcs"], &["remote::node"], &[]]);
-        assert_eq!(alone, ["vms::drbd", "lab::idle", "twin::"]);
+        assert_eq!(alone, ["vms::drbd", "lab::idle", "random::seed1-3x100", "twin::"]);
     }
 
     #[test]

@@ -11,8 +11,8 @@ use crate::full::{self, part};
 use crate::tools;
 use crate::unit::cargo_test;
 
-/// The last release that has no tag.
-const UNTAGGED: &str = "8add5814";
+/// The rolling upgrade. It names the commit of the previous release, since a clone may have no tags.
+const UPGRADE: &str = "crates/dev/system-tests/machines/upgrade-rolling.txt";
 
 /// The changelog's heading says this until the release.
 const UNDATED: &str = "(not released)";
@@ -27,6 +27,7 @@ pub fn run(root: &Path) -> Result<bool, String> {
     if !git(root, &["status", "--porcelain"])?.is_empty() {
         return Err("there are uncommitted changes: commit them first".to_owned());
     }
+    let previous = previous_release(root)?;
     let sample = root.join(format!("crates/dev/test-data/state/{version}.tar.xz"));
     if !sample.exists() {
         println!("==== preparing {version}");
@@ -41,8 +42,6 @@ pub fn run(root: &Path) -> Result<bool, String> {
             std::os::unix::process::CommandExt::exec(&mut cargo(root, &["xtask", "release"]))
         ));
     }
-    let previous = git(root, &["describe", "--tags", "--abbrev=0", "--match=v*"])
-        .unwrap_or_else(|_| UNTAGGED.to_owned());
     let own = vec![
         part("the previous release's commands", |report| {
             report.record("commands", previous_commands(root, &previous))
@@ -62,6 +61,22 @@ pub fn run(root: &Path) -> Result<bool, String> {
     Ok(is_good)
 }
 
+/// Its commit, which must have the version of the changelog's second entry.
+fn previous_release(root: &Path) -> Result<String, String> {
+    let word_after = |name: &str, prefix: &str, index: usize| {
+        let text = fs::read_to_string(root.join(name)).map_err(|error| format!("{name}: {error}"))?;
+        let word = text.lines().filter_map(|line| line.strip_prefix(prefix)?.split(' ').next()).nth(index);
+        word.map(str::to_owned).ok_or_else(|| format!("{name} names no previous release"))
+    };
+    let (commit, version) = (word_after(UPGRADE, "release ", 0)?, word_after("CHANGELOG.md", "## ", 1)?);
+    let manifest = git(root, &["show", &format!("{commit}:Cargo.toml")])
+        .map_err(|why| format!("the gate needs a clone with the commit {commit}: {why}"))?;
+    match manifest.lines().any(|line| line == format!("version = \"{version}\"")) {
+        true => Ok(commit),
+        false => Err(format!("{UPGRADE}: replace {commit} with the commit of release {version}")),
+    }
+}
+
 /// Sets the version and the date, stores the samples, and commits that.
 fn prepare(root: &Path, version: &str, sample: &Path) -> Result<(), String> {
     let edit = |name: &str, change: &dyn Fn(&str) -> Result<String, String>| {
@@ -77,6 +92,7 @@ fn prepare(root: &Path, version: &str, sample: &Path) -> Result<(), String> {
     succeed(&mut cargo(root, &["update", "--workspace", "--offline"]))?;
     succeed(cargo_test(root, &["--test", "clusters", "releases::"]).env("UPDATE", "1"))?;
     succeed(cargo_test(root, &["--test", "saved_state", "the_sample_of_each"]).env("RECORD_STATE", sample))?;
+    succeed(cargo_test(root, &["--test", "openapi", "what_is_promised"]).env("RECORD_API", "1"))?;
     git(root, &["add", "--all"])?;
     let body = "The version, the changelog's date, and samples of what this release stores and sends, which later releases must read.";
     git(root, &["commit", "--message", &format!("Release {version}"), "--message", body]).map(drop)
@@ -151,6 +167,30 @@ fn output(command: &mut Command) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    test_data::needs_program!(
+        "git",
+        #[test]
+        fn the_upgrade_test_must_start_from_the_previous_release() {
+            let folder = tempfile::tempdir().unwrap();
+            let root = folder.path();
+            fs::create_dir_all(root.join(UPGRADE).parent().unwrap()).unwrap();
+            fs::write(root.join("Cargo.toml"), "version = \"1.1.0\"\n").unwrap();
+            git(root, &["init"]).unwrap();
+            git(root, &["add", "Cargo.toml"]).unwrap();
+            // unlike a commit, a tree needs no author
+            let tree = git(root, &["write-tree"]).unwrap();
+            let previous = |commit: &str, version: &str| {
+                let changelog = format!("## 2.0.0 (not released)\n## {version} (2030-01-02)\n");
+                fs::write(root.join("CHANGELOG.md"), changelog).unwrap();
+                fs::write(root.join(UPGRADE), format!("release {commit}\n")).unwrap();
+                previous_release(root)
+            };
+            assert_eq!(previous(&tree, "1.1.0").unwrap(), tree);
+            assert!(previous(&tree, "1.2.0").unwrap_err().contains("commit of release 1.2.0"));
+            assert!(previous("0000000", "1.1.0").unwrap_err().contains("needs a clone"));
+        }
+    );
 
     #[test]
     fn only_an_entry_that_begins_with_the_upgrade_steps_is_dated() {

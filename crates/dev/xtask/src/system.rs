@@ -87,8 +87,9 @@ pub fn find(all: &[String], name: &str) -> Result<String, String> {
 
 /// Whether the result of a system test can depend on this file of the checkout, other than through the program.
 pub fn depends_on(root: &Path, test: &str, file: &str) -> bool {
-    const HARNESS: [&str; 6] = [
+    const HARNESS: [&str; 7] = [
         "Cargo.lock",
+        "crates/analysis/grader/",
         "crates/dev/system-tests/",
         "crates/dev/test-support/",
         "crates/system/messaging/",
@@ -101,7 +102,8 @@ pub fn depends_on(root: &Path, test: &str, file: &str) -> bool {
     if let Some(script) = script.filter(|script| script.matches('/').count() == 1) {
         return is_own(script) || test == TWIN && script.starts_with("twin/");
     }
-    let is_on_packages = ["machines::", "services::", "vms::"].iter().any(|group| test.starts_with(group));
+    let is_on_packages =
+        ["machines::", "random::", "services::", "vms::"].iter().any(|group| test.starts_with(group));
     let types_pages = || {
         let script = root.join(format!("crates/dev/system-tests/{}.txt", test.replace("::", "/")));
         std::fs::read_to_string(script).is_ok_and(|text| text.contains("\npage "))
@@ -127,6 +129,8 @@ mod tests {
             ("remote::node", "crates/dev/system-tests/remote/guest.txt", false),
             ("twin::life", "crates/dev/system-tests/twin/lists/accepted.txt", true),
             ("twin::", "crates/dev/system-tests/twin/life.txt", true),
+            ("random::seed1-3x100", "crates/analysis/grader/src/lib.rs", true),
+            ("random::seed1-3x100", "docs/guides/postgresql.md", true),
             ("machines::setup", "README.md", true),
             ("machines::galera", "README.md", false),
             ("machines::galera", "docs/guides/galera.md", true),

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 /// What programs may rely on, a line each as [`lines`] has them. A later version may have more, never less.
+/// `cargo xtask release` adds the new lines, with `RECORD_API=1`.
 const PROMISED: &str = include_str!("openapi-promised.txt");
 
 fn description() -> Value {
@@ -47,6 +48,10 @@ fn what_is_promised_is_there() {
     let there = lines(&description());
     let gone: Vec<&str> = PROMISED.lines().filter(|line| !there.contains(*line)).collect();
     assert!(gone.is_empty(), "{gone:#?}");
+    if std::env::var_os("RECORD_API").is_some() {
+        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/openapi-promised.txt");
+        std::fs::write(file, Vec::from_iter(there).join("\n") + "\n").unwrap();
+    }
 }
 
 /// Paths with their parameters and answers, types with their fields.

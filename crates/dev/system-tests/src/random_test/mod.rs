@@ -118,6 +118,11 @@ impl Run {
     }
 }
 
+/// The runs that a release must pass.
+pub fn long_runs() -> [Run; 2] {
+    [(3, 100), (2, 50)].map(|(nodes, steps)| Run::of_seed(Manager::Systole, 1, nodes, steps))
+}
+
 /// The scripts in the folder `random`.
 pub fn scripts() -> io::Result<Vec<PathBuf>> {
     let mut files = fs::read_dir(cluster::folder().join("random"))?
@@ -209,5 +214,19 @@ mod tests {
             Vec::from_iter(scripts().unwrap().iter().map(|it| Run::of_file(Manager::Systole, it).unwrap()));
         assert!(runs.iter().any(|it| it.name == IN_CI));
         known_faults().unwrap();
+    }
+
+    #[test]
+    fn no_known_fault_excuses_harm_in_the_long_runs() {
+        use grader::Check::{LostWrite, NeedlessFencing, NeedlessStop, NoRecovery, SecondCopy, UnequalCibs};
+        let known = known_faults().unwrap();
+        for run in long_runs() {
+            let steps = (1..=run.script.steps.len()).map(|step| format!("{} {step}", run.name));
+            for case in steps.chain([run.name.clone()]) {
+                for check in [SecondCopy, LostWrite, NeedlessFencing, NeedlessStop, NoRecovery, UnequalCibs] {
+                    assert!(!known.lists(&case, check), "{case}: {check} must be fixed, not listed");
+                }
+            }
+        }
     }
 }
