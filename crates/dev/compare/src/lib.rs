@@ -22,82 +22,52 @@ use outcome::{Answer, Outcome, differing};
 /// from a later release of Debian unpacked beside this one; nothing is then explained by its age.
 const REFERENCE: &str = "/usr/sbin/crm_simulate";
 
+/// Compares the scheduler's decisions with Pacemaker's, by default on generated clusters
+#[derive(clap::Parser)]
+#[command(bin_name = "cargo xtask compare", args_override_self = true)]
 pub struct Options {
-    first: u64,
+    /// The first seed
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// The number of seeds
+    #[arg(long, default_value_t = 100)]
     count: u64,
-    /// Inputs to change instead of making clusters up.
+    /// Compare changed copies of the inputs in this folder
+    #[arg(long, value_name = "DIR")]
     mutate: Option<PathBuf>,
-    /// Only inputs whose name contains this.
+    /// Change only inputs whose name contains this
+    #[arg(long, value_name = "TEXT")]
     only: Option<String>,
-    /// Where differences are stored.
+    /// Where differences are stored
+    #[arg(long, value_name = "DIR", default_value = "target/compare")]
     keep: PathBuf,
+    /// Shrink each input that differs
+    #[arg(long)]
     minimise: bool,
-    /// Record the cases of the tests instead of comparing.
+    /// Record the generated cases of the tests again, with Pacemaker's answers; takes only --reference
+    #[arg(long, conflicts_with_all = ["seed", "count", "mutate", "only", "keep", "minimise"])]
+    #[arg(conflicts_with_all = ["aspect", "all", "no_colocations", "binary", "files", "words"])]
     record: bool,
-    /// Only differences in this aspect.
+    /// Report only differences in this aspect
+    #[arg(long)]
     aspect: Option<String>,
-    /// Report what a known cause may explain as well.
+    /// Also report what a known difference of versions may explain
+    #[arg(long)]
     all: bool,
-    /// No colocations in made-up clusters.
+    /// Generate no colocations
+    #[arg(long)]
     no_colocations: bool,
-    /// Our tool.
+    /// Use this systole instead of building one
+    #[arg(long, value_name = "PROGRAM")]
     binary: Option<PathBuf>,
-    /// The reference's tool, if not the installed one.
+    /// A newer crm_simulate than the installed one; every difference then counts
+    #[arg(long, value_name = "PROGRAM")]
     reference: Option<PathBuf>,
-    /// Files to compare as they are.
+    /// Files to compare as they are
     files: Vec<PathBuf>,
-    /// More options for both tools, with the files.
+    /// More options for both tools, with the files
+    #[arg(last = true)]
     words: Vec<String>,
-}
-
-impl Options {
-    pub fn parse(words: &[&str]) -> Result<Options, String> {
-        let mut options = Options {
-            first: 1,
-            count: 100,
-            mutate: None,
-            only: None,
-            keep: PathBuf::from("target/compare"),
-            minimise: false,
-            record: false,
-            aspect: None,
-            all: false,
-            no_colocations: false,
-            binary: None,
-            reference: None,
-            files: Vec::new(),
-            words: Vec::new(),
-        };
-        if words.contains(&"--record")
-            && !matches!(words, [_] | [_, "--reference", _] | ["--reference", _, _])
-        {
-            return Err("--record takes no option other than --reference".to_owned());
-        }
-        let mut words = words.iter();
-        while let Some(word) = words.next() {
-            let mut value = || words.next().ok_or_else(|| format!("{word} needs a value"));
-            match *word {
-                "--seed" => options.first = value()?.parse().map_err(|_| "--seed needs a number")?,
-                "--count" => options.count = value()?.parse().map_err(|_| "--count needs a number")?,
-                "--mutate" => options.mutate = Some(PathBuf::from(value()?)),
-                "--only" => options.only = Some((*value()?).to_owned()),
-                "--keep" => options.keep = PathBuf::from(value()?),
-                "--binary" => options.binary = Some(PathBuf::from(value()?)),
-                "--reference" => options.reference = Some(PathBuf::from(value()?)),
-                "--aspect" => options.aspect = Some((*value()?).to_owned()),
-                "--record" => options.record = true,
-                "--all" => options.all = true,
-                "--no-colocations" => options.no_colocations = true,
-                "--minimise" => options.minimise = true,
-                "--" => options.words = words.by_ref().map(|word| (*word).to_owned()).collect(),
-                other if other.starts_with('-') => {
-                    return Err(format!("unknown option {other:?} of compare"));
-                }
-                file => options.files.push(PathBuf::from(file)),
-            }
-        }
-        Ok(options)
-    }
 }
 
 pub fn run(root: &Path, options: &Options) -> ExitCode {
@@ -167,7 +137,7 @@ impl Comparison {
             unexplained += u64::from(self.one(&name, &text, options)?);
         }
         if options.files.is_empty() {
-            for seed in options.first..options.first + options.count {
+            for seed in options.seed..options.seed + options.count {
                 let (name, text) = match &options.mutate {
                     Some(folder) => match mutate::document(folder, options.only.as_deref(), seed)? {
                         Some(found) => found,

@@ -1,57 +1,52 @@
-//! `fuzz TARGET`: see [`HELP`].
+//! `fuzz TARGET`: see [`Arguments`].
 
 use std::process::ExitCode;
 use std::time::Duration;
 
+use clap::Parser;
 use fuzz::run::{Bounds, Length, feed_once, run, run_nets, save};
 use fuzz::{Target, corpus, cpu, large, lines, memory, minimize, target};
 
 #[global_allocator]
 static ALLOCATOR: memory::Counting = memory::Counting;
 
-const HELP: &str = "\
-fuzz TARGET [--seconds N] [--seed N] [--cuts]   feed mutated inputs (60 s; seed 1)
-fuzz plan --nets N [--seed N]                   feed clusters with dense constraints and scores at all bounds
-fuzz pcs|crm --lines N [--seed N]               feed single lines to the parsers of that language
-fuzz TARGET --minimize FILE                     make an input smaller that makes the target panic
-fuzz TARGET FILE...                             feed these files
-fuzz TARGET --large MIB                         feed documents of this size in the shapes hardest to read
-
-targets: xml, cib, plan, crm, remote, report, check, unit, table
---cuts   (plan) also report valid configurations whose plan had to be cut
-
-What is found is saved in the temporary folder. Exit status: 0 nothing found, 1 something, 2 usage.
-";
-
-#[derive(Default)]
+/// Feeds mutated inputs to a parser or the scheduler, and saves those that fail in the temporary folder
+#[derive(Parser)]
+#[command(bin_name = "cargo xtask fuzz", args_override_self = true)]
+#[command(after_help = "Exit status: 0 nothing found, 1 something, 2 usage.")]
 struct Arguments {
-    seconds: Option<u64>,
-    seed: u64,
-    cuts: bool,
-    minimize: bool,
-    /// How many.
-    nets: Option<usize>,
-    lines: Option<u64>,
-    /// MiB.
-    large: Option<usize>,
+    /// xml, cib, plan, crm, remote, report, check, unit or table; with --lines, pcs or crm
+    target: String,
+    /// Feed these files
     files: Vec<String>,
+    #[arg(long, default_value_t = 60)]
+    seconds: u64,
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// For plan: also report valid configurations whose plan had to be cut
+    #[arg(long)]
+    cuts: bool,
+    /// Shrink files that make the target panic
+    #[arg(long)]
+    minimize: bool,
+    /// For plan: feed this many clusters with dense constraints and extreme scores
+    #[arg(long)]
+    nets: Option<usize>,
+    /// Feed this many single lines to the parsers of pcs or crm
+    #[arg(long)]
+    lines: Option<u64>,
+    /// Feed documents of this size, in the shapes that are hardest to read
+    #[arg(long, value_name = "MIB")]
+    large: Option<usize>,
 }
 
 fn main() -> ExitCode {
-    let words: Vec<String> = std::env::args().skip(1).collect();
-    if words.iter().any(|word| word == "--help" || word == "-h") {
-        print!("{HELP}");
-        return ExitCode::SUCCESS;
+    let arguments = Arguments::parse();
+    if let Some((dialect, count)) = lines::Dialect::parse(&arguments.target).zip(arguments.lines) {
+        return feed_lines(dialect, arguments.seed, count);
     }
-    if let Some((name, rest)) = words.split_first()
-        && let Some(dialect) = lines::Dialect::parse(name)
-        && let Some(Arguments { lines: Some(count), seed, .. }) = parse(rest)
-    {
-        return feed_lines(dialect, seed, count);
-    }
-    let parsed = words.split_first().and_then(|(name, rest)| Some((Target::parse(name)?, parse(rest)?)));
-    let Some((target, arguments)) = parsed else {
-        eprint!("{HELP}");
+    let Some(target) = Target::parse(&arguments.target) else {
+        eprintln!("fuzz: no target '{}'; --help lists them", arguments.target);
         return ExitCode::from(2);
     };
     if let Some(count) = arguments.nets {
@@ -66,27 +61,8 @@ fn main() -> ExitCode {
     if clean { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-fn parse(words: &[String]) -> Option<Arguments> {
-    let mut arguments = Arguments { seed: 1, ..Arguments::default() };
-    let mut words = words.iter();
-    while let Some(word) = words.next() {
-        match word.as_str() {
-            "--seconds" => arguments.seconds = Some(words.next()?.parse().ok()?),
-            "--seed" => arguments.seed = words.next()?.parse().ok()?,
-            "--cuts" => arguments.cuts = true,
-            "--minimize" => arguments.minimize = true,
-            "--lines" => arguments.lines = Some(words.next()?.parse().ok()?),
-            "--nets" => arguments.nets = Some(words.next()?.parse().ok()?),
-            "--large" => arguments.large = Some(words.next()?.parse().ok()?),
-            option if option.starts_with('-') => return None,
-            file => arguments.files.push(file.to_owned()),
-        }
-    }
-    Some(arguments)
-}
-
 fn search(target: Target, arguments: &Arguments) -> bool {
-    let length = Length::Time(Duration::from_secs(arguments.seconds.unwrap_or(60)));
+    let length = Length::Time(Duration::from_secs(arguments.seconds));
     let mut found = 0;
     let mut tell = |input: &[u8]| {
         found += 1;
@@ -140,7 +116,7 @@ fn cuts(arguments: &Arguments) -> bool {
     let begun = std::time::Instant::now();
     let mut number = 0;
     let mut found = 0;
-    while begun.elapsed().as_secs() < arguments.seconds.unwrap_or(60) {
+    while begun.elapsed().as_secs() < arguments.seconds {
         let mut random = random::Random::new(arguments.seed.wrapping_mul(77_777).wrapping_add(number));
         let input = fuzz::mutate::mutate(Target::Plan, &parents, &mut random);
         number += 1;

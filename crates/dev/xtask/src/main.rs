@@ -39,15 +39,8 @@ cargo xtask COMMAND
   bench scheduler [--runs N] [--only TEXT] [--limit SECONDS]
                               one scheduler run of generated clusters, side by side with the reference
   bench incidents             a report with 4,000 scheduler inputs, beside the reference's crm_simulate on each
-  compare [--seed N] [--count N] [--no-colocations] [--mutate DIR] [--only TEXT] [--aspect ASPECT] [--all]
-          [--keep DIR] [--minimise] [--binary PATH] [--reference PROGRAM] [FILE...]
-                              decisions on made-up clusters (or changed copies of a folder's inputs, or
-                              these files) beside the reference's; what differs is stored in the folder of
-                              --keep; --all: also what a known difference of versions may explain;
-                              --reference: a newer crm_simulate than the installed one, whose every
-                              difference counts
-  compare --record [--reference PROGRAM]
-                              record the generated scheduler cases again, with Pacemaker's answers
+  compare [--seed N] [--count N] [FILE...]
+                              the scheduler's decisions beside Pacemaker's; 'compare --help' says more
   fuzz TARGET [--seconds N] [--seed N] [--cuts]
                               mutated inputs for the parsers and the scheduler; 'fuzz --help' says more
   soak [--minutes N] [--seeds N] [--first SEED]
@@ -102,6 +95,7 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         ["fuzz", options @ ..] => {
             replace_with(program::cargo(root, &["run", "--release", "-p", "fuzz", "--"]).args(options))
         }
+        ["compare", options @ ..] => tool(root, "compare", options),
         ["random", options @ ..] => tool(root, "system-tests", options),
         ["lab", ..] => tool(root, "benchmarks", words),
         [] | ["help" | "--help" | "-h", ..] | [_, "--help" | "-h"] => {
@@ -124,7 +118,6 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         ["console", pattern] => done(console::journeys(root, pattern)),
         ["bench", "console"] => done(console::bench(root)),
         ["bench", _, ..] => tool(root, "benchmarks", words),
-        ["compare", options @ ..] => tool(root, "compare", options),
         ["dist", options @ ..] => done(dist::run(root, &dist::Options::parse(options)?)),
         ["pack", binary, folder, rpm @ ..] if matches!(rpm, [] | ["--rpm"]) => {
             done(dist::build(root, Path::new(binary), Path::new(folder), !rpm.is_empty()))

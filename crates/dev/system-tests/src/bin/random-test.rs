@@ -1,76 +1,67 @@
 //! `cargo xtask random`.
 
-use std::path::Path;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
+use clap::Parser;
 use system_tests::random_test::{self, Manager, Run, SIZES};
 use test_support::{program, report, workspace_root};
 
-const HELP: &str = "\
-cargo xtask random [OPTION...]           play seeded random steps on a packaged cluster, and grade them (root)
-cargo xtask random [--pacemaker] FILE    play a script, such as the one that a failed run has left
-cargo xtask random --grade FILE          grade the record.json of a run again, with today's incidents
+/// Plays seeded random steps on a packaged cluster, and grades them (root)
+///
+/// A finding that is not in random/known-faults.list is an error. See docs/internals/random-test.md.
+#[derive(Parser)]
+#[command(bin_name = "cargo xtask random", args_override_self = true)]
+struct Options {
+    /// Play this script, such as the one that a failed run has left
+    file: Option<PathBuf>,
+    /// Grade the record.json of a run again, with today's incidents
+    #[arg(long, value_name = "FILE")]
+    grade: Option<PathBuf>,
+    /// The size of the cluster: 2, 3 or 5
+    #[arg(long, default_value_t = 3, value_parser = size)]
+    nodes: usize,
+    /// How many steps; each takes about a minute
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=10_000))]
+    steps: u16,
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// Run Debian's Pacemaker, and grade Systole's read-only commands beside it
+    #[arg(long)]
+    pacemaker: bool,
+    /// Use this systole instead of building one
+    #[arg(long, value_parser = |text: &str| std::path::absolute(text))]
+    program: Option<PathBuf>,
+    /// The folder for the files (target/random/NAME, or beside the record)
+    #[arg(long)]
+    output: Option<PathBuf>,
+    /// Only print the script
+    #[arg(long)]
+    print: bool,
+}
 
-  --nodes 2|3|5   the size of the cluster (3)
-  --steps N       how many steps (100); each takes about a minute
-  --seed N        which steps (1)
-  --pacemaker     run Debian's Pacemaker, and grade Systole's read-only commands beside it
-  --program FILE  use this systole instead of building one
-  --output DIR    where the files go (target/random/NAME, or beside the record)
-  --print         only print the script
-
-A finding that is not in random/known-faults.list is an error. See docs/internals/random-test.md.";
-
-const MOST_STEPS: usize = 10_000;
+fn size(text: &str) -> Result<usize, &'static str> {
+    text.parse().ok().filter(|it| SIZES.contains(it)).ok_or("expected 2, 3 or 5")
+}
 
 fn main() -> ExitCode {
-    system_tests::run_as_helper().unwrap_or_else(|| {
-        let arguments = Vec::from_iter(std::env::args().skip(1));
-        report::exit(run(&Vec::from_iter(arguments.iter().map(String::as_str))))
-    })
+    system_tests::run_as_helper().unwrap_or_else(|| report::exit(run(&Options::parse())))
 }
 
 /// True if the run has passed.
-fn run(words: &[&str]) -> Result<bool, String> {
-    let (mut manager, mut nodes, mut steps, mut seed) = (Manager::Systole, 3, 100, 1);
-    let (mut file, mut only_prints, mut words) = (None, false, words.iter().copied());
-    let (mut record, mut binary, mut output) = (None, None, None);
-    while let Some(word) = words.next() {
-        let mut value = || words.next().ok_or(format!("{word} needs a value"));
-        match word {
-            "--help" | "-h" => {
-                println!("{HELP}");
-                return Ok(true);
-            }
-            "--grade" => record = Some(value()?),
-            "--program" => binary = Some(std::path::absolute(value()?).map_err(|error| error.to_string())?),
-            "--output" => output = Some(Path::new(value()?)),
-            "--pacemaker" => manager = Manager::Pacemaker,
-            "--print" => only_prints = true,
-            "--nodes" => {
-                nodes = value()?.parse().ok().filter(|it| SIZES.contains(it)).ok_or("--nodes is 2, 3 or 5")?
-            }
-            "--steps" => {
-                let count = value()?.parse().ok().filter(|it| (1..=MOST_STEPS).contains(it));
-                steps = count.ok_or(format!("--steps is a number from 1 to {MOST_STEPS}"))?;
-            }
-            "--seed" => seed = value()?.parse().map_err(|_| "--seed is a number")?,
-            _ if word.starts_with('-') || file.is_some() => {
-                return Err(format!("unexpected '{word}'\n\n{HELP}"));
-            }
-            _ => file = Some(Path::new(word)),
-        }
+fn run(options: &Options) -> Result<bool, String> {
+    let binary = || options.program.clone().map_or_else(|| program::binary(&workspace_root()), Ok);
+    let output = options.output.as_deref();
+    if let Some(file) = &options.grade {
+        let graded = random_test::grade(file, &binary()?, output);
+        return graded.map(passes).map_err(|error| format!("{}: {error}", file.display()));
     }
-    let binary = || binary.map_or_else(|| program::binary(&workspace_root()), Ok);
-    if let Some(file) = record {
-        return random_test::grade(Path::new(file), &binary()?, output)
-            .map(passes)
-            .map_err(|error| format!("{file}: {error}"));
-    }
-    let run =
-        file.map_or_else(|| Ok(Run::of_seed(manager, seed, nodes, steps)), |it| Run::of_file(manager, it));
-    let run = run.map_err(|error| error.to_string())?;
-    if only_prints {
+    let manager = if options.pacemaker { Manager::Pacemaker } else { Manager::Systole };
+    let run = match &options.file {
+        Some(file) => Run::of_file(manager, file).map_err(|error| error.to_string())?,
+        None => Run::of_seed(manager, options.seed, options.nodes, options.steps.into()),
+    };
+    if options.print {
         print!("{}", run.text());
         return Ok(true);
     }
