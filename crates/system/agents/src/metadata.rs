@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use cluster_types::{AgentAction, AgentMetadata, AgentParameter};
 use xml::{Document, Element};
 
 use crate::plugin;
@@ -10,41 +11,6 @@ use crate::{Agent, Agents, Class, Control, FenceRun, Outcome, Run, Status};
 
 /// Time limit for an agent's own metadata (rule 4.3.11).
 const TIMEOUT: Duration = Duration::from_secs(30);
-
-/// What the cluster uses of an agent's metadata.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Metadata {
-    /// Content of `version`: the OCF version the agent announces.
-    pub version: Option<String>,
-    /// Actions in document order.
-    pub actions: Vec<Action>,
-    /// Parameters in document order.
-    pub parameters: Vec<Parameter>,
-}
-
-/// An announced action.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Action {
-    /// Name.
-    pub name: String,
-    /// Fence agents: to be run on its own when a node joins.
-    pub automatic: bool,
-    /// Fence agents: must run on the target itself.
-    pub on_target: bool,
-}
-
-/// An announced parameter.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Parameter {
-    /// Name.
-    pub name: String,
-    /// May change without a restart.
-    pub reloadable: bool,
-    /// Old form of the opposite.
-    pub unique: bool,
-    /// To be kept out of sight.
-    pub private: bool,
-}
 
 /// Why there is no metadata.
 #[derive(Debug, thiserror::Error)]
@@ -70,33 +36,30 @@ pub enum MetadataError {
     },
 }
 
-impl Metadata {
-    /// Reads the XML. Elements that are not known are skipped.
-    pub fn parse(text: &str) -> Result<Metadata, xml::ParseError> {
-        let document = Document::parse(text.trim_start())?;
-        let root = document.root_element();
-        let version = root.child("version").map(|element| element.text().trim().to_owned());
-        let actions = root.child("actions").into_iter().flat_map(|list| list.children_named("action"));
-        let parameters =
-            root.child("parameters").into_iter().flat_map(|list| list.children_named("parameter"));
-        Ok(Metadata {
-            version: version.filter(|text| !text.is_empty()),
-            actions: actions.filter_map(action).collect(),
-            parameters: parameters.filter_map(parameter).collect(),
-        })
-    }
+/// Reads the XML. Elements that are not known are skipped.
+pub fn parse(text: &str) -> Result<AgentMetadata, xml::ParseError> {
+    let document = Document::parse(text.trim_start())?;
+    let root = document.root_element();
+    let version = root.child("version").map(|element| element.text().trim().to_owned());
+    let actions = root.child("actions").into_iter().flat_map(|list| list.children_named("action"));
+    let parameters = root.child("parameters").into_iter().flat_map(|list| list.children_named("parameter"));
+    Ok(AgentMetadata {
+        ocf_version: version.filter(|text| !text.is_empty()),
+        actions: actions.filter_map(action).collect(),
+        parameters: parameters.filter_map(parameter).collect(),
+    })
 }
 
-fn action(element: Element<'_>) -> Option<Action> {
-    Some(Action {
+fn action(element: Element<'_>) -> Option<AgentAction> {
+    Some(AgentAction {
         name: element.attr("name")?.to_owned(),
         automatic: is_true(element.attr("automatic").or_else(|| element.attr("required"))),
         on_target: is_true(element.attr("on_target")),
     })
 }
 
-fn parameter(element: Element<'_>) -> Option<Parameter> {
-    Some(Parameter {
+fn parameter(element: Element<'_>) -> Option<AgentParameter> {
+    Some(AgentParameter {
         name: element.attr("name")?.to_owned(),
         reloadable: is_true(element.attr("reloadable")),
         unique: is_true(element.attr("unique")),
@@ -134,17 +97,17 @@ impl Agents {
     }
 
     /// What the cluster uses of an agent's metadata.
-    pub async fn metadata(&self, agent: &Agent) -> Result<Metadata, MetadataError> {
+    pub async fn metadata(&self, agent: &Agent) -> Result<AgentMetadata, MetadataError> {
         let text = self.metadata_text(agent).await?;
-        let mut metadata = Metadata::parse(&text)
-            .map_err(|error| MetadataError::Malformed { agent: agent.to_string(), error })?;
+        let mut metadata =
+            parse(&text).map_err(|error| MetadataError::Malformed { agent: agent.to_string(), error })?;
         if agent.class == Class::Stonith && plugin::is_plugin(&agent.kind) {
-            metadata
-                .actions
-                .extend(plugin::ACTIONS.map(|name| Action { name: name.into(), ..Action::default() }));
+            metadata.actions.extend(
+                plugin::ACTIONS.map(|name| AgentAction { name: name.into(), ..AgentAction::default() }),
+            );
         }
-        if agent.class == Class::Ocf && !is_known_version(metadata.version.as_deref()) {
-            let version = metadata.version.as_deref().unwrap_or("none");
+        if agent.class == Class::Ocf && !is_known_version(metadata.ocf_version.as_deref()) {
+            let version = metadata.ocf_version.as_deref().unwrap_or("none");
             tracing::warn!(%agent, version, "unknown OCF version, assuming 1.0 or 1.1");
         }
         Ok(metadata)
@@ -331,19 +294,19 @@ mod tests {
 
     #[test]
     fn what_the_cluster_uses() {
-        let metadata = Metadata::parse(
+        let metadata = parse(
             r#"<resource-agent name="x"><version>1.1</version>
                <parameters><parameter name="a" unique="1"/><parameter name="b" reloadable="Yes" private="true"/></parameters>
                <actions><action name="on" required="1" on_target="1"/><action name="off"/></actions></resource-agent>"#,
         )
         .unwrap();
-        assert_eq!(metadata.version.as_deref(), Some("1.1"));
+        assert_eq!(metadata.ocf_version.as_deref(), Some("1.1"));
         assert!(metadata.parameters[0].unique && !metadata.parameters[0].reloadable);
         assert!(metadata.parameters[1].reloadable && metadata.parameters[1].private);
         assert!(
             metadata.actions[0].automatic && metadata.actions[0].on_target && !metadata.actions[1].automatic
         );
-        assert!(Metadata::parse("no xml").is_err());
+        assert!(parse("no xml").is_err());
     }
 
     #[test]
@@ -370,6 +333,6 @@ mod tests {
                       # Description: Long\n#  more\n### END INIT INFO\n";
         let text = lsb_metadata(&"lsb:x".parse().unwrap(), script);
         assert!(text.contains("Short") && text.contains("Long\nmore\nProvides: x"), "{text}");
-        Metadata::parse(&text).unwrap();
+        parse(&text).unwrap();
     }
 }

@@ -128,24 +128,7 @@ impl Fences {
     fn metadata(&self, device: &Device) -> Option<AgentMetadata> {
         let agent = Agent::new("stonith", None, &device.agent).ok()?;
         let text = self.agents().metadata_text(&agent).ok()?;
-        let found = agents::metadata::Metadata::parse(&text).ok()?;
-        Some(AgentMetadata {
-            ocf_version: found.version,
-            actions: found
-                .actions
-                .into_iter()
-                .map(|one| cluster_types::AgentAction {
-                    name: one.name,
-                    automatic: one.automatic,
-                    on_target: one.on_target,
-                })
-                .collect(),
-            parameters: found
-                .parameters
-                .into_iter()
-                .map(|one| cluster_types::AgentParameter { name: one.name, ..Default::default() })
-                .collect(),
-        })
+        agents::metadata::parse(&text).ok()
     }
 
     /// Whether the agent of a device is installed on this host.

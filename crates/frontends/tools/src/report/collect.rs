@@ -130,7 +130,7 @@ impl Collector<'_> {
                 Ok(mut client) => client.agent_metadata(&agent).ok(),
                 Err(_) => agent.parse().ok().and_then(|it| LocalAgents::default().metadata_text(&it).ok()),
             };
-            let metadata = text.and_then(|text| agents::metadata::Metadata::parse(&text).ok());
+            let metadata = text.and_then(|text| agents::metadata::parse(&text).ok());
             let parameters = metadata.into_iter().flat_map(|it| it.parameters);
             self.mask.add_private(parameters.filter(|it| it.private).map(|it| it.name));
         }

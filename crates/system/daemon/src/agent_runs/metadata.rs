@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agents::metadata::Metadata;
 use agents::{Agent, Agents, Outcome};
 use cluster::AgentMetadata;
 use platform::FileMark;
@@ -37,8 +36,7 @@ pub(super) async fn get(agents: &Agents, agent: &Agent, retry: bool) -> Option<A
         return known.metadata.clone();
     }
     let answer = agents.metadata(agent).await;
-    let metadata =
-        answer.inspect_err(|error| tracing::warn!(%agent, %error, "no metadata")).ok().map(convert);
+    let metadata = answer.inspect_err(|error| tracing::warn!(%agent, %error, "no metadata")).ok();
     *known = Some(Known { mark, metadata: metadata.clone() });
     metadata
 }
@@ -96,29 +94,4 @@ fn mark(agents: &Agents, agent: &Agent) -> Option<FileMark> {
         _ => return None,
     };
     FileMark::of(&path)
-}
-
-fn convert(metadata: Metadata) -> AgentMetadata {
-    AgentMetadata {
-        ocf_version: metadata.version,
-        actions: metadata
-            .actions
-            .into_iter()
-            .map(|action| cluster::AgentAction {
-                name: action.name,
-                automatic: action.automatic,
-                on_target: action.on_target,
-            })
-            .collect(),
-        parameters: metadata
-            .parameters
-            .into_iter()
-            .map(|parameter| cluster::AgentParameter {
-                name: parameter.name,
-                reloadable: parameter.reloadable,
-                unique: parameter.unique,
-                private: parameter.private,
-            })
-            .collect(),
-    }
 }
