@@ -2,14 +2,15 @@
 
 use change::Configuration;
 use view::status::Status;
-use view::status::fencing::{FenceEvent, Outcome};
+use view::status::fencing::FenceEvent;
 use view::status::filter::{Filter, Shown};
 use view::status::history::NodeHistory;
 use view::status::html::{self, Page};
 use view::status::monitor::{self, Facts, FailCount, Sections, Sources};
 use view::status::xml::{self, Input};
 
-use crate::clock::{ctime, precise, universal_time};
+use crate::clock::{ctime, universal_time};
+use crate::fencing::history::fence_event;
 use crate::outlook::Outlook;
 use crate::status::facts;
 use crate::{Problem, Session};
@@ -43,7 +44,8 @@ impl Picture {
         if live.is_some() {
             facts.state = "Pacemaker is running".to_owned();
         }
-        let fencing = live.map(|status| status.fencing.into_iter().map(fence_event).collect());
+        let in_seconds = |it: &api::Fencing| fence_event(it, it.at.saturating_mul(1000));
+        let fencing = live.map(|status| status.fencing.iter().map(in_seconds).collect());
         let mut picture = Picture {
             status: outlook.status,
             facts,
@@ -145,25 +147,4 @@ fn tagged<'d>(document: &'d ::xml::Document, name: &str) -> Option<Vec<&'d str>>
     let tags = document.root_element().child("configuration")?.child("tags")?;
     let tag = tags.children_named("tag").find(|tag| tag.attr("id") == Some(name))?;
     Some(tag.children_named("obj_ref").filter_map(|it| it.attr("id")).collect())
-}
-
-fn fence_event(record: api::Fencing) -> FenceEvent {
-    let outcome = match record.state.as_str() {
-        "done" => Outcome::Success,
-        "failed" => Outcome::Failed,
-        _ => Outcome::Pending,
-    };
-    let ended = outcome != Outcome::Pending;
-    let reason = Some(record.reason).filter(|reason| outcome == Outcome::Failed && !reason.is_empty());
-    FenceEvent {
-        action: record.action,
-        target: record.target,
-        client: record.client,
-        origin: record.origin,
-        delegate: record.executor,
-        outcome,
-        reason,
-        completed: if ended { precise(record.at.saturating_mul(1000)) } else { String::new() },
-        at: record.at,
-    }
 }

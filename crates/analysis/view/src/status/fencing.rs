@@ -91,6 +91,23 @@ impl FenceEvent {
         text
     }
 
+    /// The attributes of the element `fence_event`. Only a pending operation gets the `extended_status`.
+    pub fn attributes(&self, extended_status: &'static str) -> Vec<(&'static str, &str)> {
+        let ended = self.outcome != Outcome::Pending;
+        let all = [
+            ("action", Some(self.action.as_str())),
+            ("target", Some(self.target.as_str())),
+            ("client", Some(self.client.as_str())),
+            ("origin", Some(self.origin.as_str())),
+            ("status", Some(self.outcome.word())),
+            ("exit-reason", self.reason.as_deref()),
+            ("extended-status", (!ended).then_some(extended_status)),
+            ("delegate", self.delegate.as_deref().filter(|_| ended)),
+            ("completed", Some(self.completed.as_str()).filter(|text| ended && !text.is_empty())),
+        ];
+        all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+    }
+
     fn state(&self) -> &'static str {
         match self.outcome {
             Outcome::Pending => "pending",

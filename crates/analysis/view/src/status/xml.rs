@@ -572,21 +572,7 @@ impl Writer<'_> {
         let list = self.element(root, "fence_history", &[("status", "0")]);
         let events = if sections.fencing_full { fencing::sorted(events) } else { fencing::reduced(events) };
         for event in events.iter().filter(|event| wanted(event.outcome)) {
-            let attributes = [
-                ("action", event.action.as_str()),
-                ("target", &event.target),
-                ("client", &event.client),
-                ("origin", &event.origin),
-                ("status", event.outcome.word()),
-            ];
-            let id = self.element(list, "fence_event", &attributes);
-            self.set(id, "exit-reason", event.reason.as_deref());
-            if event.outcome == Outcome::Pending {
-                self.set(id, "extended-status", Some("0"));
-            } else {
-                self.set(id, "delegate", event.delegate.as_deref());
-                self.set(id, "completed", Some(event.completed.as_str()).filter(|text| !text.is_empty()));
-            }
+            self.element(list, "fence_event", &event.attributes("0"));
         }
     }
 

@@ -2,6 +2,7 @@
 
 use api::Fencing;
 use view::markup::Markup;
+use view::status::fencing::{FenceEvent, Outcome};
 
 /// Operations to be shown, pending ones first, then the newest first. Unless `full`: without pending ones, and
 /// of those that are alike only the newest.
@@ -25,31 +26,30 @@ pub fn selected<'a>(all: &'a [Fencing], target: Option<&str>, full: bool) -> Vec
     kept
 }
 
+/// The operation as it is displayed, with `at_ms` as the time of its end.
+pub(crate) fn fence_event(one: &Fencing, at_ms: i64) -> FenceEvent {
+    let outcome = match one.state.as_str() {
+        "done" => Outcome::Success,
+        "failed" => Outcome::Failed,
+        _ => Outcome::Pending,
+    };
+    FenceEvent {
+        action: one.action.clone(),
+        target: one.target.clone(),
+        client: one.client.clone(),
+        origin: one.origin.clone(),
+        delegate: one.executor.clone(),
+        outcome,
+        reason: (outcome == Outcome::Failed && !one.reason.is_empty()).then(|| one.reason.clone()),
+        completed: if outcome == Outcome::Pending { String::new() } else { crate::clock::precise(at_ms) },
+        at: one.at,
+    }
+}
+
 /// `reboot of beta by alpha for client@alpha last successful at …`.
 pub fn line(one: &Fencing, full: bool) -> String {
-    let action = match one.action.as_str() {
-        "on" => "unfencing",
-        "off" => "turning off",
-        other => other,
-    };
-    let ended = one.state != "pending";
-    let delegate = one.executor.as_ref().filter(|_| ended).map(|by| format!(" by {by}")).unwrap_or_default();
-    let last = if ended && !full { " last" } else { "" };
-    let state = match one.state.as_str() {
-        "done" => "successful",
-        other => other,
-    };
-    let reason = if one.state == "failed" && !one.reason.is_empty() {
-        format!(" ({})", one.reason)
-    } else {
-        String::new()
-    };
-    let at = if ended { format!(" at {}", crate::clock::precise(one.at_ms)) } else { String::new() };
     let lie = if one.survived { " (but the node was still running afterwards)" } else { "" };
-    format!(
-        "{action} of {}{delegate} for {}@{}{last} {state}{reason}{at}{lie}",
-        one.target, one.client, one.origin
-    )
+    fence_event(one, one.at_ms).friendly(!full, None) + lie
 }
 
 /// What its newest operations say of a node, if that is not simply well: that it is being fenced, that fencing it
@@ -102,29 +102,8 @@ pub fn last_cause(all: &[Fencing], node: &str) -> Option<String> {
 
 /// `fence_event`.
 pub fn element(one: &Fencing, xml: &mut Markup) {
-    let status = match one.state.as_str() {
-        "done" => "success",
-        other => other,
-    };
-    let completed = crate::clock::precise(one.at_ms);
-    let mut attributes = vec![
-        ("action", one.action.as_str()),
-        ("target", &one.target),
-        ("client", &one.client),
-        ("origin", &one.origin),
-        ("status", status),
-    ];
-    if one.state == "failed" && !one.reason.is_empty() {
-        attributes.push(("exit-reason", &one.reason));
-    }
-    if one.state == "pending" {
-        // agents look for this word
-        attributes.push(("extended-status", "pending"));
-    } else {
-        attributes.extend(one.executor.as_deref().map(|by| ("delegate", by)));
-        attributes.push(("completed", &completed));
-    }
-    xml.leaf("fence_event", &attributes);
+    // agents look for the word "pending"
+    xml.leaf("fence_event", &fence_event(one, one.at_ms).attributes("pending"));
 }
 
 #[cfg(test)]
