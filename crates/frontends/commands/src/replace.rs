@@ -1,7 +1,7 @@
 //! Writing a file whole or not at all.
 
 use std::fs::Metadata;
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{MetadataExt, fchown};
 use std::path::Path;
 
 use crate::Problem;
@@ -44,20 +44,16 @@ fn replace(path: &Path, text: &[u8], mode: u32) -> Result<(), Problem> {
 
 /// A copy beside the file takes its place, and its owner and mode.
 fn put_in_place(path: &Path, text: &[u8], old: Option<&Metadata>, mode: u32) -> std::io::Result<()> {
-    use std::os::unix::fs::{PermissionsExt, chown};
-    let folder = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     // nobody else reads it before it has the mode of the old one
-    let mode = std::fs::Permissions::from_mode(if old.is_some() { 0o600 } else { mode });
-    let mut file = tempfile::Builder::new().permissions(mode).tempfile_in(folder)?;
-    std::io::Write::write_all(&mut file, text)?;
-    if let Some(old) = old {
-        // only root can give a file away; others own what they write
-        let _ = chown(file.path(), Some(old.uid()), Some(old.gid()));
-        file.as_file().set_permissions(old.permissions())?;
-    }
-    file.as_file().sync_all()?;
-    file.persist(path).map_err(|error| error.error)?;
-    Ok(())
+    let mode = if old.is_some() { 0o600 } else { mode };
+    platform::atomic_file::replace(path, text, mode, |file| {
+        if let Some(old) = old {
+            // only root can give a file away; others own what they write
+            let _ = fchown(file, Some(old.uid()), Some(old.gid()));
+            file.set_permissions(old.permissions())?;
+        }
+        file.sync_all()
+    })
 }
 
 /// Whether the process that started this one has the file open, or one above it: a shell often stands between.

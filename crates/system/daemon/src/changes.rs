@@ -4,7 +4,7 @@
 mod log;
 
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use cluster::Changes;
@@ -167,11 +167,7 @@ pub(crate) fn replace_json(state: &Path, name: &str, value: &impl Serialize) -> 
 }
 
 fn replace(state: &Path, name: &str, bytes: &[u8]) -> io::Result<()> {
-    let mut file = tempfile::NamedTempFile::new_in(state)?;
-    file.write_all(bytes)?;
-    file.as_file().sync_data()?;
-    file.persist(state.join(name)).map_err(|error| error.error)?;
-    Ok(())
+    platform::atomic_file::replace(&state.join(name), bytes, 0o600, File::sync_data)
 }
 
 #[cfg(test)]

@@ -1,10 +1,11 @@
 //! Files that are written whole, and with their mode from the beginning.
 
 use std::fs::{self, File, Permissions};
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt, PermissionsExt, fchown};
 use std::path::Path;
 
+use platform::atomic_file::{self, folder};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -16,20 +17,14 @@ pub fn replace(path: &Path, content: &[u8], mode: u32, group: Option<u32>) -> io
     crate::guard::check_path(path)?;
     let folder = folder(path);
     fs::create_dir_all(folder)?;
-    let mut file =
-        tempfile::Builder::new().permissions(Permissions::from_mode(PRIVATE)).tempfile_in(folder)?;
-    file.write_all(content)?;
-    if group.is_some() {
-        chown(file.path(), None, group)?;
-    }
-    file.as_file().set_permissions(Permissions::from_mode(mode))?;
-    file.as_file().sync_all()?;
-    file.persist(path).map_err(|error| error.error)?;
+    atomic_file::replace(path, content, PRIVATE, |file| {
+        if group.is_some() {
+            fchown(file, None, group)?;
+        }
+        file.set_permissions(Permissions::from_mode(mode))?;
+        file.sync_all()
+    })?;
     File::open(folder)?.sync_all()
-}
-
-fn folder(path: &Path) -> &Path {
-    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
 /// The file's content, `None` if it is not there.

@@ -1,5 +1,6 @@
 //! The local machine, as both the daemon and its clients see it: paths, users, time zone, this program, the watchdog.
 
+pub mod atomic_file;
 pub mod drop_in;
 mod mark;
 mod paths;

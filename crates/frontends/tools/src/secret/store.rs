@@ -1,7 +1,7 @@
 //! The files: one a parameter with its value, and one beside it with the value's digest. Only root reads them.
 
 use std::fs;
-use std::io::{self, Write};
+use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
@@ -69,13 +69,11 @@ fn read(path: &Path) -> Result<String, Problem> {
 }
 
 fn write(path: &Path, text: &str) -> Result<(), Problem> {
-    let fail = |error: io::Error| failed("write", path, &error);
-    let folder = path.parent().unwrap_or(Path::new("/"));
-    let mut file = tempfile::NamedTempFile::new_in(folder).map_err(fail)?;
-    file.as_file().set_permissions(fs::Permissions::from_mode(0o600)).map_err(fail)?;
-    writeln!(file, "{text}").map_err(fail)?;
-    file.as_file().sync_all().map_err(fail)?;
-    file.persist(path).map(drop).map_err(|error| fail(error.error))
+    platform::atomic_file::replace(path, format!("{text}\n").as_bytes(), 0o600, |file| {
+        file.set_permissions(fs::Permissions::from_mode(0o600))?;
+        file.sync_all()
+    })
+    .map_err(|error| failed("write", path, &error))
 }
 
 fn failed(what: &str, path: &Path, error: &io::Error) -> Problem {

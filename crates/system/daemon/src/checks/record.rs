@@ -283,10 +283,7 @@ impl Past {
 
     /// It is only advice, so it is not synced.
     pub fn write(state: &Path, text: &str) -> std::io::Result<()> {
-        use std::io::Write;
-        let mut file = tempfile::NamedTempFile::new_in(state)?;
-        file.write_all(text.as_bytes())?;
-        file.persist(state.join(FILE)).map(drop).map_err(|it| it.error)
+        platform::atomic_file::replace(&state.join(FILE), text.as_bytes(), 0o600, |_| Ok(()))
     }
 
     /// Adds what an earlier daemon has stored. What was observed meanwhile is newer.
