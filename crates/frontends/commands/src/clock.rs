@@ -3,6 +3,7 @@
 
 use cib::iso8601::{DateTime, Zone};
 use platform::zone;
+pub use platform::zone::now_ms;
 
 /// This host's zone (or that of the environment variable `TZ`).
 pub const LOCAL: Zone = Zone { offset: zone::offset_at };

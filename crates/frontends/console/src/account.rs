@@ -60,7 +60,7 @@ impl Account {
             let Err(problem) = job() else { return };
             tracing::warn!(user = account.user, "{problem}");
             let mut failures = lock(&account.failures);
-            failures.insert(0, Notice { time_ms: crate::now_ms(), text: problem.message });
+            failures.insert(0, Notice { time_ms: commands::clock::now_ms(), text: problem.message });
             failures.truncate(MAX_JOBS);
             account.changes.announce();
         }));

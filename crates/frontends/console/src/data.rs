@@ -192,7 +192,7 @@ fn status(problem: &Problem) -> StatusCode {
 
 fn overview(request: &Request<'_>, certificate: Option<&Pair>) -> Answer<pages::overview::Overview> {
     let mut overview =
-        pages::overview::overview(&request.scene()?, request.account.user.clone(), crate::now_ms());
+        pages::overview::overview(&request.scene()?, request.account.user.clone(), commands::clock::now_ms());
     overview.notices.extend(request.account.failed_jobs());
     overview.risks.extend(certificate.and_then(Pair::warning).map(Attention::new));
     Ok(overview)

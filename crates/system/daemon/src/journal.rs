@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::SystemTime;
 
 use api::{Event, PlanTimes, Severity};
 use cluster::event::{DaemonEnd, Start, Topic};
 use cluster::{Asker, EventKind, Sight};
+use platform::zone::now_ms;
 use tokio::sync::{Notify, watch};
 
 use crate::event_log::Quota;
@@ -361,11 +361,6 @@ impl Journal {
         drop(entries);
         self.newest.send_replace(sequence);
     }
-}
-
-pub(crate) fn now_ms() -> u64 {
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// How much an event matters, and what sort it is.

@@ -7,10 +7,10 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard};
-use std::time::SystemTime;
 
 use cluster::{AgentRun, Leftover, OperationId};
 use platform::process::{Identity, boot_time};
+use platform::zone::now_ms;
 use serde::{Deserialize, Serialize};
 
 /// Bytes of a slot of the file.
@@ -65,7 +65,7 @@ impl Record {
             id: OperationId(id),
             resource: self.resource.clone(),
             action: self.action.clone().into(),
-            remaining: self.deadline.saturating_sub(epoch()),
+            remaining: self.deadline.saturating_sub(now_ms()),
         }
     }
 }
@@ -175,11 +175,6 @@ fn read(file: &File) -> Vec<Option<Record>> {
     bytes.chunks(SLOT as usize).map(record).collect()
 }
 
-fn epoch() -> u64 {
-    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
-}
-
 /// Hundredths of a second since boot, the ticks in which the kernel tells when a process was started. Far
 /// cheaper than asking for the process.
 fn uptime() -> u64 {
@@ -206,7 +201,7 @@ mod tests {
             latest: 0,
             resource: resource.into(),
             action: "start".into(),
-            deadline: epoch() + 60_000,
+            deadline: now_ms() + 60_000,
             spare_group: false,
         }
         .of_process(pid)

@@ -1,4 +1,4 @@
-//! The time zone of this host.
+//! The time and the time zone of this host.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -7,6 +7,11 @@ use std::sync::{Mutex, PoisonError};
 use jiff::tz::TimeZone;
 
 use crate::mark::FileMark;
+
+/// Milliseconds since 1970.
+pub fn now_ms() -> u64 {
+    std::time::UNIX_EPOCH.elapsed().map_or(0, |time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
+}
 
 /// This host's time zone, as it is now: `timedatectl set-timezone` asks nobody to start anew.
 pub fn local() -> TimeZone {

@@ -41,7 +41,7 @@ fn context(scene: &Scene) -> Context {
     match &scene.past {
         Some(past) => past.context.clone(),
         None => Context {
-            end_ms: crate::now_ms(),
+            end_ms: commands::clock::now_ms(),
             detection_ms: failover.map(|it| it.token_ms + it.consensus_ms),
             ..scene.context.clone()
         },

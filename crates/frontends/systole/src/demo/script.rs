@@ -70,7 +70,7 @@ pub fn run(place: &Place) -> Result<ExitCode, Problem> {
 impl Script {
     /// Runs one step and prints who served, how long the outage was, which actions ran and why.
     fn run_step(&self, step: impl Fn(&Script) -> Outcome) -> bool {
-        let since = now_ms();
+        let since = commands::clock::now_ms();
         self.visitor.reset();
         let outcome = step(self).and_then(|()| self.settle());
         let outage = self.visitor.outage();
@@ -218,10 +218,4 @@ fn told(event: &api::Event) -> Vec<String> {
 
 fn display_list(names: &[String]) -> String {
     if names.is_empty() { "nobody".to_owned() } else { names.join(", then ") }
-}
-
-fn now_ms() -> u64 {
-    std::time::SystemTime::now()
-        .duration_since(std::time::UNIX_EPOCH)
-        .map_or(0, |elapsed| u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
 }

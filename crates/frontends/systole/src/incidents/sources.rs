@@ -68,8 +68,7 @@ fn of_files(paths: &[&Path]) -> Result<Past, Problem> {
 }
 
 fn of_cluster(period: &RangeInclusive<u64>) -> Result<(Past, Option<Client>), Problem> {
-    let (now, since) =
-        (jiff::Timestamp::now().as_millisecond().unsigned_abs(), period.start().checked_sub(LEAD));
+    let (now, since) = (clock::now_ms(), period.start().checked_sub(LEAD));
     match Source::open(None) {
         Ok(Source { kind: Kind::Pacemaker, document, .. }) => {
             Ok((Past::beside_pacemaker(&document, since), None))

@@ -157,7 +157,7 @@ impl Leader<'_> {
         match step {
             Step::Pending => {
                 let visit = &mut self.roll.nodes[index];
-                (visit.began_ms, visit.services) = (Some(report::now_ms()), plan::provided(now, node));
+                (visit.began_ms, visit.services) = (Some(clock::now_ms()), plan::provided(now, node));
                 Ok(())
             }
             Step::Drain => steps::drain(&mut self.watch, node, allow_differences, |_| {}),

@@ -32,10 +32,6 @@ pub fn add_alarms(session: &mut Session, roll: &mut Roll) -> Result<(), Problem>
     Ok(())
 }
 
-pub fn now_ms() -> u64 {
-    jiff::Timestamp::now().as_millisecond().unsigned_abs()
-}
-
 /// Whether a node provides a service just before and after a moment.
 struct Edge {
     at: u64,
@@ -114,7 +110,7 @@ fn gaps(service: &str, mut edges: Vec<Edge>, mut up: BTreeSet<String>) -> Vec<In
 
 /// Updates the interruptions since the beginning of the visit, from this node's events.
 pub fn measure(visit: &mut Visit, now: &Snapshot) {
-    visit.ended_ms = (visit.step == Step::Done).then(now_ms);
+    visit.ended_ms = (visit.step == Step::Done).then(clock::now_ms);
     let events = Client::connect(Client::default_socket()).and_then(Client::past_events);
     let (Some(began), Ok((events, _))) = (visit.began_ms, events) else { return };
     let mut by_service: BTreeMap<&str, Vec<(u64, Operation<'_>)>> = BTreeMap::new();

@@ -10,9 +10,8 @@ use std::time::{Duration, Instant, SystemTime};
 
 use cluster::event::{DaemonEnd, Start};
 use platform::process::{boot_id, boot_time};
+use platform::zone::now_ms;
 use serde::{Deserialize, Serialize};
-
-use crate::journal::now_ms;
 
 const FILE: &str = "alive.json";
 const FORMAT: u32 = 1;
