@@ -10,6 +10,7 @@
 //! All but the first need root. Their networks have no uplink, and they are removed however the test ends.
 
 pub mod container;
+pub mod daemons;
 pub mod guard;
 #[cfg(feature = "harness")]
 pub mod harness;

@@ -15,6 +15,7 @@ use api::{
 };
 use client::{Client, Error};
 use daemon::{Choice, DaemonConfig, Log, PanicAction, Paths, StartState};
+use test_support::daemons::{self, wait};
 use test_support::{guard, harness};
 
 // files beside this one would be test programs of their own
@@ -154,9 +155,7 @@ fn an_upgrade_of_the_program_stops_nothing() {
     let (program, new) = (directory.join("nodes"), directory.join("new"));
     std::fs::create_dir_all(&state).unwrap();
     std::fs::copy(std::env::current_exe().unwrap(), &program).unwrap();
-    let mut command = Command::new(&program);
-    command.arg("supervisor").arg(&state).arg("daemon").arg(&state).arg(directory.join("bus")).arg("node1");
-    let mut supervisor = command.env("SYSTOLE_STATE_DIR", &state).spawn().unwrap();
+    let mut supervisor = cluster.supervisor(&program).spawn().unwrap();
     cluster.settle(&[1]);
     let mut client = cluster.client(1);
     without_fencing(&mut client);
@@ -238,13 +237,12 @@ fn a_handover_is_no_failure_even_with_fail_fast() {
 /// Rule 4.38.4.
 fn a_daemon_that_hangs_is_killed_and_started_again() {
     let cluster = Cluster::without(1, &[1]);
-    let (state, bus) = (cluster.state(1), cluster.directory.path().join("bus"));
+    let state = cluster.state(1);
     std::fs::create_dir_all(&state).unwrap();
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    command.arg("supervisor").arg(&state).arg("daemon").arg(&state).arg(bus).arg("node1");
+    let mut command = cluster.supervisor(&std::env::current_exe().unwrap());
     // rule 4.40.1: beside standard error
     let log = state.join("pacemaker.log");
-    command.env("SYSTOLE_STATE_DIR", &state).env("PCMK_logfile", &log).stderr(std::process::Stdio::null());
+    command.env("PCMK_logfile", &log).stderr(std::process::Stdio::null());
     let mut supervisor = command.spawn().unwrap();
     cluster.settle(&[1]);
     let process = || std::fs::read_to_string(state.join("daemon.pid")).unwrap_or_default().trim().to_owned();
@@ -424,6 +422,14 @@ impl Cluster {
         self.daemons[id - 1] = Some(command.spawn().unwrap());
     }
 
+    /// The daemon of node1 under a supervisor.
+    fn supervisor(&self, program: &Path) -> Command {
+        let (state, mut command) = (self.state(1), Command::new(program));
+        command.arg("supervisor").arg(&state).env("SYSTOLE_STATE_DIR", &state);
+        command.arg("daemon").arg(&state).arg(self.directory.path().join("bus")).arg("node1");
+        command
+    }
+
     fn client(&self, id: usize) -> Client {
         let socket = self.state(id).join("api.sock");
         wait(&format!("node{id} to answer"), || Client::connect(&socket).ok())
@@ -463,35 +469,14 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        if std::thread::panicking() {
-            for id in 1..=self.daemons.len() {
-                let log = std::fs::read_to_string(self.state(id).join("daemon.log")).unwrap_or_default();
-                let tail: Vec<&str> = log.lines().rev().take(60).collect();
-                eprintln!("--- node{id}");
-                tail.iter().rev().for_each(|line| eprintln!("{line}"));
-            }
-        }
-        for mut daemon in self.daemons.iter_mut().filter_map(Option::take) {
-            let _ = daemon.kill();
-            let _ = daemon.wait();
-        }
+        (1..=self.daemons.len()).for_each(|id| daemons::show_on_failure(&self.state(id).join("daemon.log")));
+        self.daemons.iter_mut().flatten().for_each(daemons::kill);
     }
 }
 
 /// Exit code of a daemon that is about to end.
 fn end(daemon: &mut Child) -> Option<i32> {
     wait("the end of a daemon", || daemon.try_wait().unwrap()).code()
-}
-
-fn wait<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + PATIENT;
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(Instant::now() < deadline, "waited in vain for {what}");
-        std::thread::sleep(Duration::from_millis(5));
-    }
 }
 
 fn change(client: &mut Client, operation: CibOperation, section: &str, xml: &str) {

@@ -3,14 +3,13 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
 
 use api::{CibChange, CibOperation, CibQuery, Operation};
 use client::Client;
+use test_support::daemons;
+pub use test_support::daemons::wait;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_systole");
-
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// What a command printed, and how it ended.
 #[derive(Debug)]
@@ -90,14 +89,7 @@ impl Host {
             .status()
             .unwrap();
         assert!(made.success());
-        let daemon = Command::new(PROGRAM)
-            .args(["daemon", "--node", "node1", "--bus"])
-            .arg(tools.path("bus"))
-            .arg("--state-dir")
-            .arg(tools.path("node"))
-            .arg("--log-file")
-            .arg(tools.path("daemon.log"))
-            .env("SYSTOLE_AGENTS", tools.path("agents"))
+        let daemon = daemons::command(PROGRAM, tools.folder.path(), "node1", "node", "daemon.log")
             .env("PCMK_authkey_location", tools.path("authkey"))
             .spawn()
             .unwrap();
@@ -133,24 +125,8 @@ impl Host {
 
 impl Drop for Host {
     fn drop(&mut self) {
-        if std::thread::panicking() {
-            let log = fs::read_to_string(self.tools.path("daemon.log")).unwrap_or_default();
-            let tail: Vec<&str> = log.lines().rev().take(30).collect();
-            tail.iter().rev().for_each(|line| eprintln!("{line}"));
-        }
-        let _ = self.daemon.kill();
-        let _ = self.daemon.wait();
-    }
-}
-
-pub fn wait<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + PATIENCE;
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(Instant::now() < deadline, "waited in vain for {what}");
-        std::thread::sleep(Duration::from_millis(5));
+        daemons::show_on_failure(&self.tools.path("daemon.log"));
+        daemons::kill(&mut self.daemon);
     }
 }
 

@@ -5,6 +5,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use client::Client;
+use test_support::daemons;
 
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_systole");
 
@@ -24,18 +25,13 @@ impl Cluster {
 
     pub fn start_node(&mut self, number: usize) {
         let node = format!("node{number}");
-        let mut command = Command::new(PROGRAM);
-        command.args(["daemon", "--node", &node, "--bus"]).arg(self.directory.join("bus"));
-        command.arg("--state-dir").arg(self.directory.join(&node));
-        command.arg("--log-file").arg(self.directory.join(format!("{node}.log")));
-        command.env("SYSTOLE_AGENTS", self.directory.join("agents"));
+        let mut command = daemons::command(PROGRAM, &self.directory, &node, &node, &format!("{node}.log"));
         self.daemons[number - 1] = Some(command.spawn().unwrap());
     }
 
     pub fn kill_node(&mut self, number: usize) {
         if let Some(mut daemon) = self.daemons[number - 1].take() {
-            let _ = daemon.kill();
-            let _ = daemon.wait();
+            daemons::kill(&mut daemon);
         }
     }
 

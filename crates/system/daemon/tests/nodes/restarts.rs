@@ -31,20 +31,13 @@ impl Node {
     /// The start of `R` has begun, and waits.
     fn starting() -> Node {
         let cluster = Cluster::without(1, &[1]);
-        let (state, directory) = (cluster.state(1), cluster.directory.path());
+        let directory = cluster.directory.path();
         let agent = directory.join("agents/ocf/resource.d/test/held");
         fs::create_dir_all(agent.parent().unwrap()).unwrap();
         fs::write(&agent, AGENT).unwrap();
         fs::set_permissions(&agent, fs::Permissions::from_mode(0o755)).unwrap();
-        let mut command = Command::new(std::env::current_exe().unwrap());
-        command
-            .arg("supervisor")
-            .arg(&state)
-            .arg("daemon")
-            .arg(&state)
-            .arg(directory.join("bus"))
-            .arg("node1");
-        command.env("SYSTOLE_STATE_DIR", &state).env("SYSTOLE_AGENTS", directory.join("agents"));
+        let mut command = cluster.supervisor(&std::env::current_exe().unwrap());
+        command.env("SYSTOLE_AGENTS", directory.join("agents"));
         let node = Node { supervisor: command.spawn().unwrap(), cluster };
         node.cluster.settle(&[1]);
         without_fencing(&mut node.client());
