@@ -48,14 +48,14 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
         return Err(Problem::new(exit::USAGE, "--since is later than --until"));
     }
     let paths = Vec::from_iter(arguments.saved.xml_file.iter().chain(&arguments.sources).map(|it| &**it));
-    let (past, mut client) = sources::read(&paths, &period)?;
+    let (past, mut session) = sources::read(&paths, &period)?;
     let mut all = past.incidents(&period);
     let count = all.len();
     all.retain(|it| arguments.all || it.failure || !it.outages.is_empty());
     let progress = commands::progress::Progress::default();
     past::explain(&mut all, &past.context, EXPLAINED, &|text| progress.show(text), |name, time| {
-        match &mut client {
-            Some(client) => xml::Document::parse_owned(client.plan_input(name).ok()?).ok(),
+        match &mut session {
+            Some(session) => xml::Document::parse_owned(session.client().ok()?.plan_input(name).ok()?).ok(),
             None => past.input(name, time),
         }
     });

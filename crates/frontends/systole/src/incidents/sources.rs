@@ -9,7 +9,7 @@ use client::Client;
 use commands::past::Past;
 use commands::past::report::{Report, Summary};
 use commands::source::{Kind, Source};
-use commands::{Cause, Problem, clock, exit, pacemaker, plain};
+use commands::{Cause, Problem, Session, clock, exit, pacemaker, plain};
 
 /// The journal is read from so long before `--since`, in milliseconds, to learn where services ran.
 const LEAD: u64 = 24 * 3_600_000;
@@ -17,7 +17,7 @@ const LEAD: u64 = 24 * 3_600_000;
 const STDIN: &str = "/dev/stdin";
 
 /// With the daemon, if the events are from it.
-pub fn read(paths: &[&Path], period: &RangeInclusive<u64>) -> Result<(Past, Option<Client>), Problem> {
+pub fn read(paths: &[&Path], period: &RangeInclusive<u64>) -> Result<(Past, Option<Session>), Problem> {
     if !paths.is_empty() {
         return Ok((of_files(paths)?, None));
     }
@@ -67,7 +67,7 @@ fn of_files(paths: &[&Path]) -> Result<Past, Problem> {
     }
 }
 
-fn of_cluster(period: &RangeInclusive<u64>) -> Result<(Past, Option<Client>), Problem> {
+fn of_cluster(period: &RangeInclusive<u64>) -> Result<(Past, Option<Session>), Problem> {
     let (now, since) = (clock::now_ms(), period.start().checked_sub(LEAD));
     match Source::open(None) {
         Ok(Source { kind: Kind::Pacemaker, document, .. }) => {
@@ -78,15 +78,19 @@ fn of_cluster(period: &RangeInclusive<u64>) -> Result<(Past, Option<Client>), Pr
             let context = view::incidents::Context {
                 end_ms: now,
                 detection_ms: client.status()?.failover.map(|it| it.token_ms + it.consensus_ms),
-                changes: source.session().map(commands::Session::history).unwrap_or_default().into(),
+                changes: source.session().map(Session::history).unwrap_or_default().into(),
                 ..Default::default()
             };
-            let all = Client::connect(Client::default_socket())?.cluster_events()?;
+            let all = client.cluster_events()?;
             let mut past = Past::of_events_in(context, &all.events, Some(&source.document));
             past.unknown
                 .extend(all.missing.iter().map(|it| format!("the record of {}: {}", it.node, it.reason)));
             past.add_journal(&source.document, period);
-            Ok((past, Some(client)))
+            let session = match source.kind {
+                Kind::Session(session) if session.is_live() => session,
+                _ => Session::of(Client::connect(Client::default_socket())?),
+            };
+            Ok((past, Some(session)))
         }
         // a fenced host may have come back without its cluster manager
         Err(problem) if problem.cause == Cause::NotRunning => {
