@@ -65,10 +65,7 @@ pub fn masked(document: &Document, mask: &mut Mask) -> Configuration {
 
 /// A difference in words, with neither the old nor the new value of a secret.
 pub fn difference(it: &api::Difference, mask: &Mask) -> String {
-    match it.setting.as_deref().filter(|name| mask.is_secret(name)) {
-        Some(name) => format!("{}: {name} changed", it.id),
-        None => mask.text(&it.text),
-    }
+    mask.changed_secret(&it.id, it.setting.as_deref()).unwrap_or_else(|| mask.text(&it.text))
 }
 
 #[cfg(test)]

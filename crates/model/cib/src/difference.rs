@@ -186,6 +186,12 @@ fn note(document: &Document, element: NodeId, owner: &(String, String), objects:
 }
 
 impl Difference {
+    /// The name of the setting that differs, if it is one.
+    pub fn setting(&self) -> Option<&str> {
+        let What::Setting { name, .. } = &self.what else { return None };
+        Some(name.as_str())
+    }
+
     /// Hides both values if this is about a setting whose name `is_secret` accepts, and otherwise the passwords in URLs.
     pub fn hide_values(&mut self, is_secret: impl Fn(&str) -> bool) {
         if let What::Setting { name, before, after } = &mut self.what {

@@ -76,6 +76,11 @@ impl Mask {
         self.private.iter().map(pattern).collect()
     }
 
+    /// The text for a changed setting of the object `id`, without its values. `None` unless the setting is a secret.
+    pub fn changed_secret(&self, id: &str, setting: Option<&str>) -> Option<String> {
+        setting.filter(|name| self.is_secret(name)).map(|name| format!("{id}: {name} changed"))
+    }
+
     /// Whether values of this name are masked.
     pub fn is_secret(&self, name: &str) -> bool {
         let matches = |pattern: &Pattern| pattern.matches(name) || pattern.matches(&name.to_lowercase());

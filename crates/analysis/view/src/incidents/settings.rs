@@ -17,11 +17,8 @@ pub fn configured(differences: &[Difference], by: String, context: &Context) -> 
     if all.is_empty() {
         return scores;
     }
-    let text = |it: &&Difference| match &it.what {
-        difference::What::Setting { name, .. } if context.mask.is_secret(name) => {
-            format!("{}: {name} changed", it.id)
-        }
-        _ => it.to_string(),
+    let text = |it: &&Difference| {
+        context.mask.changed_secret(&it.id, it.setting()).unwrap_or_else(|| it.to_string())
     };
     let subjects = Option::from_iter(all.iter().map(|it| subject(it, context))).unwrap_or_default();
     let change = What::Configured { differences: all.iter().map(text).collect(), subjects, by };

@@ -2,7 +2,7 @@
 
 use change::Configuration;
 use change::preserve::Kept;
-use cib::difference::{Difference, What};
+use cib::difference::Difference;
 use cib::mask::Mask;
 use cib::origin::Origins;
 use cib::patchset::Patchset;
@@ -34,10 +34,7 @@ pub fn version(change: &api::Change, mask: &Mask) -> Version {
 }
 
 pub fn difference(it: &Difference, mask: &Mask) -> String {
-    match &it.what {
-        What::Setting { name, .. } if mask.is_secret(name) => format!("{}: {name} changed", it.id),
-        _ => mask.text(&it.to_string()),
-    }
+    mask.changed_secret(&it.id, it.setting()).unwrap_or_else(|| mask.text(&it.to_string()))
 }
 
 pub fn differences(before: &Configuration, after: &Configuration, mask: &Mask) -> Vec<String> {

@@ -254,8 +254,8 @@ impl Collector<'_> {
         };
         changes.retain(|it| self.window.has(it.at.unsigned_abs() * 1000));
         for it in changes.iter_mut().flat_map(|it| &mut it.differences) {
-            if let Some(name) = it.setting.as_ref().filter(|name| self.mask.is_secret(name)) {
-                it.text = format!("{}: {name} changed", it.id);
+            if let Some(text) = self.mask.changed_secret(&it.id, it.setting.as_deref()) {
+                it.text = text;
             }
         }
         let texts =
