@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use change::Configuration;
+use host::roll::Order;
 use serde::{Deserialize, Serialize};
 
 use crate::{Problem, exit};
@@ -151,9 +152,14 @@ impl Roll {
         self.nodes.iter().position(|it| it.step != Step::Done)
     }
 
+    /// What the hosts are asked to do.
+    pub fn order(&self) -> Order {
+        Order { token: self.token.clone(), script: self.script.clone(), reboot: self.reboot }
+    }
+
     /// The steps for each node, in their order.
     pub fn steps(&self) -> Vec<Step> {
-        let changes_hosts = self.script.is_some() || self.reboot;
+        let changes_hosts = self.order().changes_hosts();
         let all = [
             (Step::Drain, true),
             (Step::Stop, changes_hosts),

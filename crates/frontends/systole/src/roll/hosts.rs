@@ -43,10 +43,6 @@ pub fn new_token() -> Result<String, Problem> {
         .collect())
 }
 
-pub fn order(roll: &Roll) -> Order {
-    Order { token: roll.token.clone(), script: roll.script.clone(), reboot: roll.reboot }
-}
-
 fn request(node: &str, request: &Request) -> Result<Answer, Trouble> {
     let fleet = Fleet::open(&Places::system()).map_err(|it| Trouble::Broken(it.to_string()))?;
     fleet.ask(&fleet.host_of(node).ok_or(Trouble::Unknown)?, request)

@@ -42,7 +42,7 @@ pub fn run(directory: &Path) -> std::io::Result<()> {
 /// The roll, if it is running and has this order.
 fn own(configuration: &Configuration, order: &Order) -> Result<Roll, Problem> {
     let roll = Roll::of(configuration).unwrap_or_default();
-    let roll = roll.filter(|it| it.state == State::Running && hosts::order(it) == *order);
+    let roll = roll.filter(|it| it.state == State::Running && it.order() == *order);
     roll.ok_or_else(|| Problem::new(REPLACED, "the roll was aborted, or has another leader"))
 }
 
@@ -84,7 +84,7 @@ impl Leader<'_> {
                 self.roll.nodes[index..].sort_by_cached_key(|it| plan::load(&now, &it.node));
             }
             let (node, step) = (self.roll.nodes[index].node.clone(), self.roll.nodes[index].step);
-            if node == now.live.node && hosts::order(&self.roll).changes_hosts() {
+            if node == now.live.node && self.roll.order().changes_hosts() {
                 return self.hand_over(&now);
             }
             println!("{}", self.roll.line(index, step));
@@ -131,7 +131,7 @@ impl Leader<'_> {
             Step::Drain => {
                 if self.roll.reboot {
                     self.check_alarms(None)?;
-                    self.await_job(node, &Job::Check(hosts::order(&self.roll)), "to allow a reboot")?;
+                    self.await_job(node, &Job::Check(self.roll.order()), "to allow a reboot")?;
                 }
                 self.inspect(None)
             }
@@ -268,7 +268,7 @@ impl Leader<'_> {
             return Err(failed("no other node is online that could lead the roll"));
         };
         let roll = Roll { leader: next.name.clone(), token: hosts::new_token()?, ..self.roll.clone() };
-        hosts::ask(&next.name, &Request::Roll(Job::Lead(hosts::order(&roll))))?;
+        hosts::ask(&next.name, &Request::Roll(Job::Lead(roll.order())))?;
         self.roll = roll;
         self.save()
     }

@@ -195,7 +195,7 @@ fn resume(watch: &mut Watch<'_>, arguments: &Arguments, node: String) -> Result<
 }
 
 fn launch(watch: &mut Watch<'_>, arguments: &Arguments, mut roll: Roll) -> Result<(), Problem> {
-    if let Err(error) = hosts::files().lead(&hosts::order(&roll)) {
+    if let Err(error) = hosts::files().lead(&roll.order()) {
         (roll.state, roll.error) = (State::Stopped, Some(format!("its leader cannot be started: {error}")));
         watch.session.edit(steps::CLIENT, |it| existing(it).map(|_| roll.write(it)))?;
         return conclude(arguments, &roll);

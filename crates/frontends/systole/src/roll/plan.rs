@@ -49,7 +49,7 @@ pub fn make(
     action: CheckAction,
 ) -> Result<Vec<Expected>, Problem> {
     let nodes = nodes(&watch.until(|_| Ok(None))?, named)?;
-    let order = hosts::order(roll);
+    let order = roll.order();
     if order.changes_hosts() {
         judge::refuse("the hosts are not ready", hosts::obstacles(nodes.iter(), &order))?;
     }
