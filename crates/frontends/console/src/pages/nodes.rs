@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use api::events::Data;
 use change::Pair;
+use change::corosync::Member;
 use cib::base_name;
 use commands::fencing::{history, record};
 use scheduler::model::NodeKind;
@@ -71,20 +72,18 @@ pub struct NodePage {
 }
 
 pub fn nodes(scene: &Scene) -> Vec<NodeRow> {
-    scene.status.nodes.iter().map(|node| row(scene, node)).collect()
+    let members = corosync_members(scene);
+    scene.status.nodes.iter().map(|node| row(scene, node, &members)).collect()
 }
 
-fn addresses(scene: &Scene, node: &str) -> Option<Vec<String>> {
-    let conf = scene
-        .live
-        .as_ref()?
-        .quorum
-        .as_ref()
-        .and_then(|_| host::Places::system().read_corosync_conf().ok())?;
-    Some(conf.members().into_iter().find(|it| it.name == node)?.addresses)
+fn corosync_members(scene: &Scene) -> Vec<Member> {
+    let quorum = scene.live.as_ref().and_then(|it| it.quorum.as_ref());
+    let conf = quorum.and_then(|_| host::Places::system().read_corosync_conf().ok());
+    conf.map(|it| it.members()).unwrap_or_default()
 }
 
-fn row(scene: &Scene, node: &NodeStatus) -> NodeRow {
+fn row(scene: &Scene, node: &NodeStatus, members: &[Member]) -> NodeRow {
+    let member = members.iter().find(|it| it.name == node.name);
     let ways = scene.fencing.get(&node.name).cloned().unwrap_or_default();
     let attempts = fence_history(scene).iter().filter(|it| it.target == node.name && it.state != "pending");
     let failure = attempts.max_by_key(|it| it.at_ms).and_then(|it| match it.survived {
@@ -105,7 +104,7 @@ fn row(scene: &Scene, node: &NodeStatus) -> NodeRow {
             NodeKind::Guest => "guest",
             NodeKind::Cluster => "member",
         },
-        addresses: addresses(scene, &node.name).unwrap_or_default(),
+        addresses: member.map(|it| it.addresses.clone()).unwrap_or_default(),
         dead_links: issues.filter(|it| it.kind == "link").map(|it| it.text.clone()).collect(),
         drained: node.standby && commands::drain::mark::Mark::of(&scene.shown, &node.name).is_some(),
         standby: node.standby,
@@ -154,7 +153,7 @@ pub fn node(scene: &Scene, name: &str) -> Option<NodePage> {
     let is_shown =
         |it: &&Pair| !is_internal(&it.0) && !scene.mask.is_secret(&it.0) && !attributes.contains(&masked(it));
     Some(NodePage {
-        row: row(scene, node),
+        row: row(scene, node, &corosync_members(scene)),
         services: node
             .whereabouts
             .as_ref()
