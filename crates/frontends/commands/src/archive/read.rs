@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::{self, BufRead, BufReader, ErrorKind, Read};
+use std::io::{self, BufRead, BufReader, ErrorKind, Read, Seek, SeekFrom};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Component, Path, PathBuf};
 
@@ -101,6 +101,21 @@ pub fn decompressed<'a>(mut input: impl Read + 'a) -> io::Result<Box<dyn Read + 
         Some(compression) => compression.reader(input)?,
         None => Box::new(input),
     })
+}
+
+/// As [`decompressed`], but a plain file is read only from `length` bytes before its end.
+pub fn decompressed_end(mut file: fs::File, length: u64) -> io::Result<Box<dyn Read>> {
+    let skipped = file.metadata()?.len().saturating_sub(length);
+    if skipped > 0 {
+        let mut mark = Vec::new();
+        (&file).take(LONGEST_MARK).read_to_end(&mut mark)?;
+        if Compression::of(&mark).is_none() {
+            file.seek(SeekFrom::Start(skipped))?;
+            return Ok(Box::new(file));
+        }
+        file.rewind()?;
+    }
+    decompressed(file)
 }
 
 fn for_each(

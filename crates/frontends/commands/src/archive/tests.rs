@@ -96,3 +96,14 @@ fn all_frames_of_zstd_are_read() {
     assert_eq!(io::read_to_string(decompressed(&packed[..]).unwrap()).unwrap(), "one two");
     assert!(io::read_to_string(decompressed(&packed[..packed.len() - 2]).unwrap()).is_err());
 }
+
+#[test]
+fn only_the_start_of_a_plain_file_is_skipped() {
+    let folder = tempfile::tempdir().unwrap();
+    shell(folder.path(), "printf 'one BZh9' >log; gzip -k log");
+    let end = |name: &str, length: u64| {
+        let file = File::open(folder.path().join(name)).unwrap();
+        io::read_to_string(decompressed_end(file, length).unwrap()).unwrap()
+    };
+    assert_eq!([end("log", 4), end("log", 8), end("log.gz", 4)], ["BZh9", "one BZh9", "one BZh9"]);
+}

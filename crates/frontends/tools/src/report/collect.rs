@@ -395,8 +395,9 @@ fn mask_strings(json: &mut serde_json::Value, mask: &Mask) {
 /// The end of a log, from the beginning of a line, and whether that is all of it.
 fn tail(path: &Path) -> std::io::Result<(String, bool)> {
     use std::io::Read;
-    let (mut log, mut bytes, mut is_whole) =
-        (commands::archive::decompressed(fs::File::open(path)?)?, Vec::new(), true);
+    // one byte more shows that the log is longer
+    let mut log = commands::archive::decompressed_end(fs::File::open(path)?, LONGEST + 1)?;
+    let (mut bytes, mut is_whole) = (Vec::new(), true);
     let longest = usize::try_from(LONGEST).unwrap_or(usize::MAX);
     while log.by_ref().take(LONGEST / 4).read_to_end(&mut bytes)? > 0 {
         is_whole &= bytes.len() <= longest;
