@@ -20,6 +20,8 @@ const ECHO: u64 = 5000;
 #[derive(Default)]
 struct Attempt<'e> {
     requested_ms: Option<u64>,
+    /// The host that has logged the latest request.
+    requested_on: Option<&'e str>,
     lost_ms: Option<u64>,
     /// The position of the last device's success, and its name.
     device: Option<(usize, &'e str)>,
@@ -36,6 +38,7 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs) -> Vec<Placed> {
                 let attempt = attempts.entry(target).or_default();
                 attempt.requested_ms =
                     attempt.requested_ms.filter(|it| it + CONFIRMATION >= now).or(Some(now));
+                attempt.requested_on = Some(&*entry.host);
                 let reason = reason(near(entries, position, AT_ONCE, 0), target).into();
                 facts.push((
                     position,
@@ -65,7 +68,11 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs) -> Vec<Placed> {
             _ => continue,
         };
         let attempt = attempts.entry(target).or_default();
-        if attempt.previous.is_some_and(|(time, was_ok)| time + ECHO >= now && was_ok == result.is_ok()) {
+        let is_similar =
+            attempt.previous.is_some_and(|(time, was_ok)| time + ECHO >= now && was_ok == result.is_ok());
+        // a retry can fail at once, and would otherwise stay pending for ever
+        let is_retry = result.is_err() && attempt.requested_on == Some(&*entry.host);
+        if is_similar && !is_retry {
             attempt.device = None;
             continue;
         }

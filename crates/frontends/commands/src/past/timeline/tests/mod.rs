@@ -206,3 +206,16 @@ fn one_failed_instance_of_a_clone_is_not_an_outage() {
     ]);
     assert_eq!((causes(&past).len(), downtimes(&past).len()), (1, 0));
 }
+
+#[test]
+fn a_fencing_whose_retry_fails_at_once_does_not_hide_the_next_loss() {
+    let lines = "
+        00:00 a crmd Node b state is now lost
+        00:01 a crmd Requesting fencing (reboot) of node b
+        00:01 a crmd Peer b was not terminated (reboot) by a on behalf of crmd.7: No such device
+        00:02 a crmd Requesting fencing (reboot) of node b
+        00:02 a crmd Peer b was not terminated (reboot) by a on behalf of crmd.7: No such device
+        10:00 a crmd Node b state is now member
+        50:00 a crmd Node b state is now lost";
+    assert_eq!(causes(&past(&[lines])), ["b was lost", "b was lost"]);
+}
