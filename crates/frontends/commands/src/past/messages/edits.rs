@@ -14,8 +14,8 @@ pub(super) fn setting(id: &str, name: &str, value: &str) -> Option<Message> {
     if !SETTINGS.contains(&name) {
         return None;
     }
-    let (kind, owner) = match (part("%-meta", id), part("nodes-%-", id)) {
-        (Some(resource), _) => ("primitive", resource.to_owned()),
+    let (kind, owner) = match (id.rsplit_once("-meta"), part("nodes-%-", id)) {
+        (Some((resource, _)), _) => ("primitive", resource.to_owned()),
         (_, Some(number)) if number.parse::<u32>().is_ok() => ("node", format!("with id {number}")),
         _ if matches!(name, "maintenance-mode" | "stop-all-resources") => ("crm_config", String::new()),
         _ => ("nvpair", id.to_owned()),

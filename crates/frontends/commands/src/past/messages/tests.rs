@@ -103,3 +103,11 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_changed_resource_may_have_meta_in_its_name() {
+    for id in ["nova-metadata-meta_attributes-target-role", "nova-metadata-meta-target-role"] {
+        let Some(Message::Edited(it)) = edits::by_id(id, "Stopped") else { panic!("{id}") };
+        assert_eq!(it.id, "nova-metadata");
+    }
+}
