@@ -46,6 +46,8 @@ pub struct ResourceLimits {
 #[derive(Clone, Debug)]
 pub struct NodeFacts {
     index: usize,
+    /// A remote, guest or bundle node.
+    pub is_remote: bool,
     /// For a guest or bundle node: the resource that runs it.
     pub launcher: Option<String>,
     /// A remote node whose connection is disabled or deleted.
@@ -135,6 +137,7 @@ fn node_facts(model: &Model<'_>, node: NodeId, index: usize) -> NodeFacts {
         cib::value::is_true(attribute) || connection.is_some_and(|it| model.resources[it].maintenance);
     NodeFacts {
         index,
+        is_remote: model.nodes[node].is_pacemaker_remote(),
         launcher,
         is_disabled,
         is_unmanaged,

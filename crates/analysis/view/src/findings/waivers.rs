@@ -1,7 +1,6 @@
 //! The settings in force that weaken the interlock's guarantee (`docs/fencing/guarantees.md`).
 
 use cib::options::{ClusterOptions, NoQuorumPolicy};
-use cluster_types::AnyNode;
 use cluster_types::fencing::devices::Devices;
 use scheduler::limits::{Limits, ResourceLimits};
 
@@ -14,7 +13,7 @@ pub fn in_force(options: &ClusterOptions, limits: &Limits, devices: &Devices) ->
         return Vec::new();
     }
     let hosts = limits.nodes.iter().filter(|(_, node)| node.launcher.is_none());
-    let (remotes, nodes): (Vec<_>, Vec<_>) = hosts.clone().partition(|(id, _)| is_remote(id));
+    let (remotes, nodes): (Vec<_>, Vec<_>) = hosts.clone().partition(|(_, node)| node.is_remote);
     let resources = |is_meant: &dyn Fn(&ResourceLimits) -> bool| {
         names(limits.resources.iter().filter(|(_, it)| is_meant(it)).map(|(name, _)| name))
     };
@@ -42,12 +41,8 @@ pub fn remotes_without_device(
     limits: &Limits,
     devices: &Devices,
 ) -> Option<String> {
-    let remotes = limits.nodes.iter().filter(|(id, node)| node.launcher.is_none() && is_remote(id));
+    let remotes = limits.nodes.iter().filter(|(_, node)| node.launcher.is_none() && node.is_remote);
     names(remotes.map(|(id, _)| id).filter(|id| options.fencing_enabled && !devices.has_device_for(id)))
-}
-
-fn is_remote(id: &str) -> bool {
-    matches!(AnyNode::from_id(id), AnyNode::Remote(_))
 }
 
 fn names<'a>(mut all: impl Iterator<Item = &'a String>) -> Option<String> {
@@ -56,5 +51,22 @@ fn names<'a>(mut all: impl Iterator<Item = &'a String>) -> Option<String> {
         _ if first.is_empty() => None,
         0 => Some(first.join(", ")),
         more => Some(format!("{} and {more} more", first.join(", "))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cluster_node_may_have_any_id() {
+        let text = "<cib><configuration><crm_config/><nodes><node id='a' uname='a'/></nodes><resources>\
+                    <primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
+                    </resources><constraints/></configuration></cib>";
+        let (cib, _) = cib::Cib::from_document(&xml::Document::parse(text).unwrap());
+        let now = cib::iso8601::Zone::UTC.at(0);
+        let (input, limits) = (cib::rule::RuleInput::at(now), Limits::read(&cib, now.into()));
+        let (options, devices) = (cib.cluster_options(&input).options, Devices::read(&cib, &input));
+        assert_eq!(remotes_without_device(&options, &limits, &devices).as_deref(), Some("far"));
     }
 }
