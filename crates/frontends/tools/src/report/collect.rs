@@ -130,7 +130,7 @@ impl Collector<'_> {
                 Ok(mut client) => client.agent_metadata(&agent).ok(),
                 Err(_) => agent.parse().ok().and_then(|it| LocalAgents::default().metadata_text(&it).ok()),
             };
-            let metadata = text.and_then(|text| agents::metadata::Metadata::parse(&text).ok());
+            let metadata = text.and_then(|text| agents::metadata::parse(&text).ok());
             let parameters = metadata.into_iter().flat_map(|it| it.parameters);
             self.mask.add_private(parameters.filter(|it| it.private).map(|it| it.name));
         }
@@ -254,8 +254,8 @@ impl Collector<'_> {
         };
         changes.retain(|it| self.window.has(it.at.unsigned_abs() * 1000));
         for it in changes.iter_mut().flat_map(|it| &mut it.differences) {
-            if let Some(name) = it.setting.as_ref().filter(|name| self.mask.is_secret(name)) {
-                it.text = format!("{}: {name} changed", it.id);
+            if let Some(text) = self.mask.changed_secret(&it.id, it.setting.as_deref()) {
+                it.text = text;
             }
         }
         let texts =
@@ -395,8 +395,9 @@ fn mask_strings(json: &mut serde_json::Value, mask: &Mask) {
 /// The end of a log, from the beginning of a line, and whether that is all of it.
 fn tail(path: &Path) -> std::io::Result<(String, bool)> {
     use std::io::Read;
-    let (mut log, mut bytes, mut is_whole) =
-        (commands::archive::decompressed(fs::File::open(path)?)?, Vec::new(), true);
+    // one byte more shows that the log is longer
+    let mut log = commands::archive::decompressed_end(fs::File::open(path)?, LONGEST + 1)?;
+    let (mut bytes, mut is_whole) = (Vec::new(), true);
     let longest = usize::try_from(LONGEST).unwrap_or(usize::MAX);
     while log.by_ref().take(LONGEST / 4).read_to_end(&mut bytes)? > 0 {
         is_whole &= bytes.len() <= longest;
