@@ -25,7 +25,7 @@ pub struct Options {
     #[arg(long, value_name = "SCENARIO", value_parser = SCENARIOS.map(|it| it.name))]
     only: Vec<String>,
     /// Play each so often, and print medians
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = RangedU64ValueParser::<usize>::from(1..))]
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = RangedU64ValueParser::<usize>::from(1..=10_000))]
     runs: usize,
     /// The number of the first run; survive draws its cluster from that number
     #[arg(long, value_name = "N", default_value_t = 0)]

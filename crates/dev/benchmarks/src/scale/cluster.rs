@@ -18,8 +18,9 @@ use super::usage::Reading;
 /// A wait fails after so long without progress.
 const TIMEOUT: Duration = Duration::from_secs(900);
 
-/// The managers are quiet if each uses less than this share of a core, on average, for this time.
-const QUIET: (f64, Duration) = (0.01, Duration::from_millis(500));
+/// The managers are quiet if each uses less than this share of a core, on average, for this time. It includes
+/// the work that follows a second after a change, such as the comparison of the replicas.
+const QUIET: (f64, Duration) = (0.01, Duration::from_millis(1500));
 
 pub struct LargeCluster {
     fixture: Cluster<Namespaces>,
@@ -94,11 +95,13 @@ impl LargeCluster {
         self.wait(Duration::from_millis(50), |it| it.ledger.missing(nodes, resources))
     }
 
-    /// Waits until the DC is idle and the others have caught up, and returns since when that is so.
+    /// Waits until the DC is idle and all managers are quiet. Returns the time at which the DC was first found idle.
     pub fn settle(&mut self) -> io::Result<Instant> {
         let (nodes, (share, time)) = (self.powered(), QUIET);
-        for _ in 0..60 {
+        let mut first = None;
+        for _ in 0..40 {
             let idle = self.wait(time, |it| (!it.is_idle(&nodes[0])).then(|| "an idle DC".to_owned()))?;
+            let idle = *first.get_or_insert(idle);
             let before = Reading::take(self.hosts());
             sleep(time);
             self.check()?;

@@ -49,4 +49,4 @@ configure_defaults() {
         'property stonith-enabled=true stonith-action=off stonith-timeout=600s cluster-delay=600s'
 }
 
-failover_summary() { grep -aoE -m1 'the fail-?over from .*' "$CONSOLE"; }
+failover_summary() { grep -aoE -m1 'the fail-?over from .*' "$CONSOLE" | sed 's/ kind=.*//'; }

@@ -17,7 +17,7 @@ use cluster::LargeCluster;
 use usage::Reading;
 
 /// A small change is repeated so often, and its figures are the mean.
-const CHANGES: u32 = 10;
+const CHANGES: u32 = 5;
 
 #[derive(Args)]
 pub struct Options {
@@ -138,7 +138,7 @@ impl Run<'_> {
         self.cluster.settle().map(drop)
     }
 
-    /// CPU time counts until the cluster has settled. So does elapsed time, unless `work` returns an earlier end.
+    /// CPU time counts until all managers are quiet, and elapsed time until the DC is idle, unless `work` returns an earlier end.
     /// Memory is that of the nodes in `steady`, which have never lost power.
     fn step(
         &mut self,
