@@ -163,9 +163,8 @@ impl CibDocument {
 
     /// Applies a request, completely or not at all (rule 5c.9.2).
     pub fn apply(&mut self, operation: &Edit, origin: &Origin) -> Result<Applied, Refusal> {
-        operation.check_version(self.version().into())?;
-        let prepared = Prepared::new(operation)?;
-        if origin.restricted.is_none() && !origin.in_file && prepared.is_safe_in_place() {
+        let (prepared, is_in_place) = self.prepare(operation, origin)?;
+        if is_in_place {
             return self.apply_in_place(&prepared);
         }
         let mut next = self.clone();
@@ -174,6 +173,29 @@ impl CibDocument {
             *self = next;
         }
         Ok(applied)
+    }
+
+    /// The document that [`apply`](Self::apply) would leave, for a caller that may still refuse it.
+    pub fn apply_to_copy(
+        &self,
+        operation: &Edit,
+        origin: &Origin,
+    ) -> Result<(CibDocument, Applied), Refusal> {
+        let (prepared, is_in_place) = self.prepare(operation, origin)?;
+        let mut next = self.clone();
+        if is_in_place {
+            return next.apply_in_place(&prepared).map(|applied| (next, applied));
+        }
+        let applied = next.carry_out(&self.document, &prepared, origin)?;
+        Ok((if applied.changed() { next } else { self.clone() }, applied))
+    }
+
+    /// Also returns whether the request can be applied in place.
+    fn prepare(&self, operation: &Edit, origin: &Origin) -> Result<(Prepared, bool), Refusal> {
+        operation.check_version(self.version().into())?;
+        let prepared = Prepared::new(operation)?;
+        let is_in_place = origin.restricted.is_none() && !origin.in_file && prepared.is_safe_in_place();
+        Ok((prepared, is_in_place))
     }
 
     /// For requests that touch only `status` and cannot fail half-way: no copy of a large document.

@@ -154,11 +154,14 @@ impl Node {
         let present = self.cx.now.local();
         let typos = if asked_here { self.cx.replica().typos(client, present) } else { Default::default() };
         let was = (!change.dry_run).then(|| self.cx.replica().configuration());
-        let replaces_states =
-            touches_node_states(&change.operation, &|path| match self.cx.has(Feature::RejoinByXpathMatch) {
-                true => self.cx.replica().selects_status(path),
-                false => ["status", "node_state", "lrm"].iter().any(|word| path.contains(word)),
-            });
+        let replaces_states = !change.dry_run
+            && touches_node_states(
+                &change.operation,
+                &|path| match self.cx.has(Feature::RejoinByXpathMatch) {
+                    true => self.cx.replica().selects_status(path),
+                    false => ["status", "node_state", "lrm"].iter().any(|word| path.contains(word)),
+                },
+            );
         let outcome = self.cx.store.change(change, client, &origin, at, &self.cx.membership);
         let mut reply = match outcome {
             Ok((changed, _)) if change.dry_run => Reply::Xml(changed.would_be.unwrap_or_default()),

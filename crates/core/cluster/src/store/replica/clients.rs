@@ -36,9 +36,8 @@ impl Replica {
             in_file: false,
         };
         let reader = self.partial_reader(client);
-        let mut copy = self.shown().clone();
-        let mut applied =
-            copy.apply(&change.operation, &origin).map_err(|it| self.refusal_for(reader.as_ref(), it))?;
+        let outcome = self.shown().apply_to_copy(&change.operation, &origin);
+        let (copy, mut applied) = outcome.map_err(|it| self.refusal_for(reader.as_ref(), it))?;
         if has_limits && applied.changed() {
             limits::check_cib(self.shown().document(), copy.document())?;
         }
@@ -63,9 +62,9 @@ impl Replica {
 
     /// Tries a change on a copy. Whatever else is wrong with it is found when it is delivered.
     pub fn check_limits(&self, edit: &Edit, client: &Client) -> Result<(), Refusal> {
-        let mut copy = self.shown().clone();
-        match copy.apply(edit, &Origin { restricted: self.restriction(client), ..Origin::default() }) {
-            Ok(_) => limits::check_cib(self.shown().document(), copy.document()),
+        let origin = Origin { restricted: self.restriction(client), ..Origin::default() };
+        match self.shown().apply_to_copy(edit, &origin) {
+            Ok((copy, _)) => limits::check_cib(self.shown().document(), copy.document()),
             Err(_) => Ok(()),
         }
     }
