@@ -63,7 +63,7 @@ pub fn change_over(cluster: &Cluster) -> io::Result<()> {
 /// How many requests were answered since then; one that was not is an error.
 fn failures(path: &Path, since: f64) -> io::Result<usize> {
     let samples: Vec<_> = Log::new(path).samples().into_iter().filter(|sample| sample.time > since).collect();
-    match samples.iter().filter(|sample| sample.page.is_none()).count() {
+    match samples.iter().filter(|sample| !sample.is_answered).count() {
         0 => Ok(samples.len()),
         failed => Err(io::Error::other(format!("{failed} of {} requests were not answered", samples.len()))),
     }

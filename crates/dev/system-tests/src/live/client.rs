@@ -11,8 +11,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 pub struct Sample {
     /// Seconds since 1970.
     pub time: f64,
-    /// The page, if there was a good answer.
-    pub page: Option<String>,
+    pub is_answered: bool,
 }
 
 /// What a polling client wrote so far.
@@ -30,9 +29,8 @@ impl Log {
             .unwrap_or_default()
             .lines()
             .filter_map(|line| {
-                let (time, page) = line.split_once('\t')?;
-                let page = page.strip_prefix("ok\t").map(str::to_owned);
-                Some(Sample { time: time.parse().ok()?, page })
+                let (time, result) = line.split_once('\t')?;
+                Some(Sample { time: time.parse().ok()?, is_answered: result == "ok" })
             })
             .collect()
     }
@@ -48,11 +46,8 @@ pub fn poll(address: SocketAddr, path: &Path, limit: Duration) -> io::Result<()>
     let end = Instant::now() + limit;
     while Instant::now() < end {
         let begun = Instant::now();
-        let line = match get(address) {
-            Some(page) => format!("{:.4}\tok\t{}\n", now(), page.trim().replace(['\n', '\t'], " ")),
-            None => format!("{:.4}\t-\n", now()),
-        };
-        out.write_all(line.as_bytes())?;
+        let result = if get(address).is_some() { "ok" } else { "-" };
+        out.write_all(format!("{:.4}\t{result}\n", now()).as_bytes())?;
         std::thread::sleep(Duration::from_millis(20).saturating_sub(begun.elapsed()));
     }
     Ok(())

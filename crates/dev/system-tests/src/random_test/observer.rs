@@ -158,7 +158,7 @@ impl Browser {
         Log::new(&self.log)
             .samples()
             .into_iter()
-            .filter(|it| it.page.is_some())
+            .filter(|it| it.is_answered)
             .map(|it| (it.time * 1000.0) as u64)
     }
 }
