@@ -85,6 +85,14 @@ impl Grader<'_> {
             && hit.any(|service| failed.iter().all(|it| it.family != service.family))
     }
 
+    /// While there is no primary, the database's agent refuses to promote a replica that is behind. That causes no new outage.
+    fn is_refused_promotion(&self, incident: &Value, cause: &str, time: u64) -> bool {
+        let mut named = self.truth.services.iter().filter(|it| mentions(cause, &it.id));
+        cause.contains("is the best candidate to promote")
+            && items(&incident["outages"]).is_empty()
+            && named.any(|it| it.is_promotable && it.hosts_at(time).is_empty())
+    }
+
     fn is_injected(&self, incident: &Value, cause: &str, time: u64) -> bool {
         let faults = Vec::from_iter(self.faults_until(time + self.tolerance.timing));
         let nodes = Vec::from_iter(self.truth.nodes.iter().filter(|it| mentions(cause, it)));
@@ -110,6 +118,7 @@ impl Grader<'_> {
                 // an agent also fails on a host that has stalled or crashed
                 services.any(|service| any(&|it| self.truth.is_of_family(it, service)))
                     || on_each(&Kind::is_loss)
+                    || self.is_refused_promotion(incident, cause, time)
                     || any(&|it| it.kind == Kind::BrokenFenceDevice)
             }
             _ if cause.contains("quorum was lost") => any(&|it| it.kind.is_loss() || it.kind.ends_manager()),

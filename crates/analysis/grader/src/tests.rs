@@ -287,6 +287,18 @@ fn the_cause_must_be_an_injected_fault() {
 }
 
 #[test]
+fn a_promotion_can_be_refused_while_there_is_no_primary_but_causes_no_outage() {
+    let refusal =
+        |outage| incident("failure", "web failed on c (promote: b is the best candidate to promote)", outage);
+    let promotable = |it: &mut Truth| it.services[0].is_promotable = true;
+    assert_eq!(told(promotable, &[lost_a(TRUE_OUTAGE), refusal(None)]), []);
+    assert_eq!(told(promotable, &[refusal(Some(TRUE_OUTAGE))]), [Check::WrongCause]);
+    let mut late = refusal(None);
+    late["time_ms"] = json!(50_000);
+    assert_eq!(told(promotable, &[lost_a(TRUE_OUTAGE), late]), [Check::WrongCause]);
+}
+
+#[test]
 fn unknown_is_counted_and_is_not_wrong() {
     let mut unknown =
         incident("other", "the cause is unknown, because the source begins here", Some(TRUE_OUTAGE));
