@@ -320,3 +320,16 @@ fn no_sequence_of_events_gives_a_panic_or_an_inverted_range() {
         }
     }
 }
+
+#[test]
+fn a_fencing_without_a_result_does_not_hide_a_later_loss() {
+    let returned = "1000 view lost=node2
+        1100 fence_started target=node2 client=systole
+        20000 view came=node2
+        90000 view lost=node2";
+    assert_eq!(summary(returned), ["node2 was lost"; 2]);
+    let lost_at =
+        |time: u64| summary(&format!("1000 fence_started target=node2 user=ann\n{time} view lost=node2"));
+    assert_eq!(lost_at(90_000), ["fencing of node2 was requested by ann"]);
+    assert_eq!(lost_at(400_000), ["fencing of node2 was requested by ann", "node2 was lost"]);
+}

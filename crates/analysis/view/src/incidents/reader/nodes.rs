@@ -11,11 +11,16 @@ use crate::preview::duration;
 /// Changes of the membership within so many milliseconds are one.
 const TOGETHER: u64 = 1000;
 
+/// The fencing of a member takes effect within so many milliseconds of the request.
+const FENCING: u64 = 300_000;
+
 #[derive(Clone, Copy, Default)]
 pub(super) struct Node<'r> {
     pub state: State,
     /// When it last stopped being a member.
     pub gone_ms: u64,
+    /// When it last became one.
+    pub joined_ms: u64,
     /// The incident in which it was last lost, fenced or shut down.
     pub incident: Option<usize>,
     /// The incident in which the cluster has decided to fence it.
@@ -24,6 +29,17 @@ pub(super) struct Node<'r> {
     pub fencing: Option<(u64, usize)>,
     /// A resource that did not stop there, and that incident.
     pub failed_stop: Option<(&'r str, usize)>,
+}
+
+impl Node<'_> {
+    /// The result of a fencing may be missing in the record. It is over if the node has remained a member for long enough.
+    fn pending_fencing(&self, now: u64) -> Option<(u64, usize)> {
+        self.fencing.filter(|&(requested, _)| match self.state {
+            State::Lost | State::Fenced | State::Left | State::Restarting => true,
+            _ if requested < self.joined_ms => now.saturating_sub(self.joined_ms) <= MEMORY,
+            _ => now.saturating_sub(requested) <= FENCING,
+        })
+    }
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -43,14 +59,19 @@ pub(super) enum State {
 
 impl<'r> Reader<'r> {
     pub(super) fn node(&mut self, name: &'r str) -> &mut Node<'r> {
-        self.nodes.entry(name).or_default()
+        let node = self.nodes.entry(name).or_default();
+        node.fencing = node.pending_fencing(self.now);
+        node
     }
 
     /// The incident because of which a node cannot keep its services.
     pub(super) fn trouble(&self, name: &str) -> Option<usize> {
         let node = self.nodes.get(name)?;
         let is_away = !matches!(node.state, State::Unknown | State::Member | State::Unseen);
-        node.fencing.map(|it| it.1).or(node.fencing_decided).or(node.incident.filter(|_| is_away))
+        node.pending_fencing(self.now)
+            .map(|it| it.1)
+            .or(node.fencing_decided)
+            .or(node.incident.filter(|_| is_away))
     }
 
     /// The same, also if the node has just returned.
@@ -202,7 +223,13 @@ impl<'r> Reader<'r> {
             self.causes[index].out_of_sight.extend(doubted.into_iter().map(str::to_owned));
         }
         node.incident.into_iter().for_each(|it| self.causes[it].is_repaired = true);
-        *self.node(name) = Node { state: State::Member, failed_stop: None, fencing_decided: None, ..node };
+        *self.node(name) = Node {
+            state: State::Member,
+            joined_ms: self.now,
+            failed_stop: None,
+            fencing_decided: None,
+            ..node
+        };
         self.copies.monitoring.set(Pause::Absence(name.to_owned()), false, self.now);
         if !matches!(node.state, State::Restarting | State::Unseen) {
             self.begin_for(name, Predicate::Joined, None);
