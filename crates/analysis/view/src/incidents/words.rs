@@ -40,7 +40,9 @@ impl Predicate {
             Predicate::Lost(Loss::CutOff) => {
                 format!("the network was split: {names} {was} cut off, and kept running")
             }
-            Predicate::Lost(Loss::Isolated) => format!("{names} lost contact with the other nodes"),
+            Predicate::Lost(Loss::Isolated) => {
+                format!("{names} lost contact with the other nodes; {UNKNOWN}")
+            }
             Predicate::Lost(Loss::Paused { from_ms, to_ms }) => {
                 format!("{names} {was} lost: it stalled for {}", duration(to_ms.saturating_sub(from_ms)))
             }

@@ -72,13 +72,30 @@ impl Source<'_> {
             } else if term.is_none() && entry.message.is_of_dc() {
                 let is_from_start =
                     followed.is_none() && (run.has_start || entry.message != Message::Elected);
-                let from_ms =
-                    if is_from_start { run.first_ms.max(*span.start()) } else { self.vacant_since(position) };
+                let from_ms = match is_from_start {
+                    true if self.may_have_missed_dc(node, run) => {
+                        self.quorate_since(node, run).unwrap_or(now)
+                    }
+                    true => run.first_ms.max(*span.start()),
+                    false => self.vacant_since(position),
+                };
                 *term = Some(terms.len());
                 terms.push((from_ms, run.last_ms));
             }
         }
+        terms.retain(|it| it.0 <= it.1);
         terms
+    }
+
+    /// Until a restarted node has quorum, the nodes without a log may have a DC of their own.
+    fn may_have_missed_dc(&self, node: &str, run: &Run) -> bool {
+        self.runs.before(node, run).is_some() && self.nodes.iter().any(|it| self.runs.span(it).is_none())
+    }
+
+    fn quorate_since(&self, node: &str, run: &Run) -> Option<u64> {
+        let mut own = between(self.entries, run.first_ms, run.last_ms).iter().filter(|it| *it.host == *node);
+        let first = own.find(|it| matches!(it.message, Message::Quorum(_)))?;
+        (first.message == Message::Quorum(true)).then_some(first.time_ms)
     }
 
     /// The DC before an election could do nothing since the token stopped, unless it is on a side with quorum.

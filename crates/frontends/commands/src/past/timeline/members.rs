@@ -6,9 +6,12 @@ use view::incidents::record::{Loss, Start, What};
 
 use super::entry::{Entry, Placed, between, near};
 use super::runs::{Run, Runs};
-use super::sides::{AT_ONCE, Sides};
+use super::sides::{AT_ONCE, RACE, Sides};
 use super::token::{CONSENSUS, last_token, silent_since, token_losses};
 use crate::past::messages::Message;
+
+/// The scheduler's view of the members is at most so many milliseconds old.
+const SCHEDULING: u64 = 10_000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
@@ -28,6 +31,8 @@ struct Members<'e> {
     started: BTreeMap<&'e str, u64>,
     /// Those that have not joined since.
     starting: BTreeSet<&'e str>,
+    /// Those that lack only their controller. They return without a change of the membership.
+    respawning: BTreeSet<&'e str>,
     facts: Vec<Placed>,
 }
 
@@ -44,6 +49,7 @@ pub(super) fn facts(entries: &[Entry], runs: &Runs, sides: &Sides, fencing: &[Pl
         states: BTreeMap::new(),
         started: BTreeMap::new(),
         starting: BTreeSet::new(),
+        respawning: BTreeSet::new(),
         facts: Vec::new(),
     };
     for (position, entry) in entries.iter().enumerate() {
@@ -87,6 +93,12 @@ impl<'e> Members<'e> {
             Message::Quorum(has) if *has || self.state(host).is_none_or(|it| it == State::Member) => {
                 self.push(What::Quorum(*has))
             }
+            Message::Planned(it)
+                if it.reason.contains("peer process is no longer") && it.resource.is_empty() =>
+            {
+                self.lose_controller(node)
+            }
+            Message::Began { is_by_dc: true, .. } if self.respawning.contains(node) => self.join(node),
             // the connection to a remote node has its name
             Message::Began { key, .. }
                 if key.action == "stop" && self.state(&key.resource) != Some(State::Out) =>
@@ -112,6 +124,7 @@ impl<'e> Members<'e> {
 
     fn set(&mut self, node: &str, state: State) {
         self.starting.remove(node);
+        self.respawning.remove(node);
         self.states.insert(node.to_owned(), (state, self.now()));
     }
 
@@ -249,13 +262,43 @@ impl<'e> Members<'e> {
         self.push(What::Lost { node: node.into(), last_seen_ms, how });
     }
 
+    /// The scheduler misses the controller of a member.
+    fn lose_controller(&mut self, node: &'e str) {
+        let is_known = self
+            .around(SCHEDULING, 0)
+            .iter()
+            .any(|it| it.message == Message::ControllerDied && *it.host == *node);
+        if self.is_unannounced() {
+            self.lose(node, self.loss(node));
+        } else if !is_known && self.state(node) != Some(State::Out) {
+            self.lose(node, Loss::DaemonEnded);
+            self.respawning.insert(node);
+        }
+    }
+
+    /// Whether the only witnesses of a loss have lost their quorum with it, and have not fenced the node.
+    fn is_one_sided(&self, node: &str) -> bool {
+        let is_fenced = |it: &Entry| matches!(&it.message, Message::Fenced { target, .. } if target == node);
+        self.runs.at(node, self.now()).is_none()
+            && self
+                .around(AT_ONCE, AT_ONCE)
+                .iter()
+                .any(|it| it.is_logged && it.message == Message::Quorum(false))
+            && !self.around(0, RACE).iter().any(is_fenced)
+    }
+
     /// What the lost node's own log shows.
     fn loss(&self, node: &str) -> Loss {
         let now = self.now();
         let noticed = token_losses(self.around(CONSENSUS, 0)).last().map_or(now, |it| it.time_ms);
         let is_down = self.runs.at(node, now).is_some_and(|it| it.has_crashed() && it.last_ms < noticed);
         let apart = self.sides.pause(node, now).or(self.sides.apart(node, now));
-        apart.unwrap_or(if is_down { Loss::Down } else { Loss::Unknown })
+        match apart {
+            Some(how) => how,
+            None if is_down => Loss::Down,
+            None if self.is_one_sided(node) => Loss::OutOfReach,
+            None => Loss::Unknown,
+        }
     }
 
     /// Corosync's lines have only ids. They count where no line of Pacemaker names the node.

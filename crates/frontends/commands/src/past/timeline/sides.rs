@@ -15,7 +15,7 @@ pub(super) const AT_ONCE: u64 = 2000;
 const MUTUAL: u64 = 15_000;
 
 /// A fence race is decided within so many milliseconds.
-const RACE: u64 = 120_000;
+pub(super) const RACE: u64 = 120_000;
 
 /// For each node, periods by their beginning.
 #[derive(Default)]
@@ -159,6 +159,12 @@ impl<'e> Sightings<'e> {
         self.first(Sighting::NoQuorum(node), time_ms.saturating_sub(AT_ONCE), time_ms + MUTUAL).is_some()
     }
 
+    /// Whether a node has recently requested a shutdown, and has not come back from it.
+    fn is_leaving(&self, by: &'e str, node: &'e str, now: u64) -> bool {
+        let [from, to] = [now.saturating_sub(RACE), now + AT_ONCE].map(|it| (Sighting::Leaving(node), it));
+        self.times.range(from..=to).next_back().is_some_and(|it| self.reunion(by, node, it.1) >= now)
+    }
+
     /// `one` has lost `other`. It is a split if `other` has lost `one` as well.
     fn note_split(&self, one: &'e str, other: &'e str, now: u64, sides: &mut Sides) {
         if [one, other].iter().any(|it| sides.apart(it, now).is_some()) {
@@ -200,7 +206,7 @@ impl<'e> Sightings<'e> {
         let is_explained = |peer: &&'e str| {
             self.runs.at(peer, now).is_some()
                 || self.first(Sighting::Fenced(peer), now.saturating_sub(MUTUAL), end.min(reunion)).is_some()
-                || self.first(Sighting::Leaving(peer), now.saturating_sub(RACE), now + AT_ONCE).is_some()
+                || self.is_leaving(node, peer, now)
         };
         let lacks_quorum = self.lacks_quorum(node, now);
         let was_reset = run.has_crashed() && run.last_ms <= now + RACE && end <= reunion;

@@ -67,7 +67,7 @@ fn each_side_of_a_fence_race_says_only_what_it_knows() {
     assert_eq!(causes(&past(&[WINNER])), ["b was lost"]);
     assert_eq!(causes(&past(&[WINNER, LOSER])), ["the network was split: b was cut off, and kept running"]);
     let loser = past(&[LOSER]);
-    assert_eq!(causes(&loser), ["b lost contact with the other nodes"]);
+    assert_eq!(causes(&loser), ["b lost contact with the other nodes; the cause is unknown"]);
     assert!(!loser.record.gaps.is_empty() && loser.record.gaps.iter().all(|it| it.ask == ["a"]));
 }
 
@@ -218,4 +218,46 @@ fn a_fencing_whose_retry_fails_at_once_does_not_hide_the_next_loss() {
         10:00 a crmd Node b state is now member
         50:00 a crmd Node b state is now lost";
     assert_eq!(causes(&past(&[lines])), ["b was lost", "b was lost"]);
+}
+
+#[test]
+fn a_node_without_quorum_does_not_blame_the_others() {
+    let restart = "
+        00:00 a crmd Creating shutdown request for b
+        00:05 a crmd Node b state is now lost
+        00:15 a crmd Node b state is now member";
+    let one = "01:00 a crmd Quorum lost\n01:00 a crmd Node b state is now lost";
+    assert_eq!(causes(&past(&[restart, one])), ["contact with b was lost; the cause is unknown"]);
+    let both = past(&[restart, one, "01:00 a crmd Node c state is now lost"]);
+    assert_eq!(causes(&both), ["a lost contact with the other nodes; the cause is unknown"]);
+}
+
+#[test]
+fn a_node_whose_controller_is_respawned_is_not_lost() {
+    let dc = "
+        00:02 a pengine Cluster node b will be fenced: peer process is no longer available
+        00:02 a pengine Calculated transition 7
+        00:04 a crmd Initiating monitor operation web_monitor_0 on b
+        00:05 a crmd State transition S_TRANSITION_ENGINE -> S_IDLE
+        05:00 a crmd Node b state is now lost";
+    let own = "
+        00:00 b pacemakerd Respawning pacemaker-controld subdaemon after unexpected exit
+        00:01 b crmd Node a state is now member";
+    for lines in [&[dc][..], &[own, dc]] {
+        assert_eq!(causes(&past(lines)), ["the daemon ended unexpectedly on b", "b was lost"]);
+    }
+}
+
+#[test]
+fn a_restarted_node_knows_nothing_of_the_others_until_it_has_quorum() {
+    let lines = "
+        00:00 a crmd Node b state is now member
+        00:00 a crmd State transition S_TRANSITION_ENGINE -> S_IDLE
+        01:00 a pacemakerd Shutdown complete
+        01:03 a pacemakerd Starting Pacemaker 2.1.5
+        01:25 a crmd State transition S_ELECTION -> S_INTEGRATION
+        01:40 a crmd Quorum acquired
+        01:50 a crmd State transition S_TRANSITION_ENGINE -> S_IDLE";
+    let gaps = past(&[lines]).record.gaps;
+    assert_eq!(Vec::from_iter(gaps.iter().map(|it| it.to_ms - it.from_ms)), [40_000]);
 }
