@@ -177,23 +177,29 @@ impl Checkpoint {
         }
     }
 
-    /// What has to change so that it has these histories, and the attributes of `node`.
-    pub(crate) fn difference(
+    /// What has to change so that it has these histories. Both maps are sorted, so one pass is enough.
+    pub(crate) fn history_difference(
         &self,
         histories: &BTreeMap<String, ResourceHistory>,
         parameters: impl Fn(&str) -> Option<Parameters>,
-        attributes: &Attributes,
-        node: &str,
     ) -> Update {
-        let mut update = Update::default();
+        let (mut update, mut saved) = (Update::default(), self.resources.iter().peekable());
         for (name, history) in histories {
-            if self.resources.get(name).is_none_or(|saved| saved.history != *history) {
+            while let Some((removed, _)) = saved.next_if(|it| it.0 < name) {
+                update.resources.insert(removed.clone(), None);
+            }
+            if saved.next_if(|it| it.0 == name).is_none_or(|it| it.1.history != *history) {
                 let resource = Resource { history: history.clone(), parameters: parameters(name) };
                 update.resources.insert(name.clone(), Some(resource));
             }
         }
-        let removed = self.resources.keys().filter(|name| !histories.contains_key(*name));
-        update.resources.extend(removed.map(|name| (name.clone(), None)));
+        update.resources.extend(saved.map(|(removed, _)| (removed.clone(), None)));
+        update
+    }
+
+    /// What has to change so that it has the attributes of `node`.
+    pub(crate) fn attribute_difference(&self, attributes: &Attributes, node: &str) -> Update {
+        let mut update = Update::default();
         for (name, it, value) in attributes.of_node(node).filter(|(name, ..)| !is_of_one_daemon(name)) {
             if self
                 .attributes

@@ -20,7 +20,7 @@ use crate::dc::Dc;
 use crate::event::Start;
 use crate::execution::Execution;
 use crate::fencing::{Fencing, UNFENCING_ATTRIBUTES};
-use crate::history::ResourceHistory;
+use crate::history::{ResourceHistory, Revision};
 use crate::join::Hello;
 use crate::members::Agreement;
 use crate::message::{Forget, InterlockMessage, ResultMessage, Task, Work};
@@ -39,6 +39,9 @@ pub(crate) struct Restart {
     start: Option<Start>,
     /// What the driver has; `None` before the first update.
     saved: Option<Checkpoint>,
+    /// Of this node's history, when it was last compared with that.
+    #[serde(skip)]
+    compared: Option<Revision>,
     /// A message was delivered since.
     may_differ: bool,
     finished: Vec<String>,
@@ -284,9 +287,13 @@ impl Restart {
         let shared = std::mem::take(&mut self.has_shared_change).then(|| self.shared_state(admission, cx));
         let is_first = self.saved.is_none();
         let saved = self.saved.get_or_insert_default();
-        let histories = cx.history().of_node(&cx.config().id.into());
+        let own = cx.config().id.into();
+        let is_changed = self.compared.replace(cx.history().revision(&own)) != self.compared;
         let parameters = |resource: &str| execution.executor().start_parameters(resource).cloned();
-        let mut update = saved.difference(histories, parameters, cx.store.attributes(), &cx.config().name);
+        let mut update = saved.attribute_difference(cx.store.attributes(), &cx.config().name);
+        if is_changed {
+            update.extend(saved.history_difference(cx.history().of_node(&own), parameters));
+        }
         update.shared = shared.filter(|it| *it != saved.shared);
         update.finished = std::mem::take(&mut self.finished);
         if is_first || !update.is_empty() {

@@ -12,7 +12,7 @@ use super::{Store, Written};
 use crate::attributes::{Attributes, SHUTDOWN};
 use crate::checkpoint::{FEATURE_SET_ATTRIBUTE, SavedStatus, is_of_one_daemon};
 use crate::fencing::UNFENCING_ATTRIBUTES;
-use crate::history::{History, InFlight, InFlightKey, ResourceHistory};
+use crate::history::{History, ResourceHistory};
 use crate::join::{Hello, dc_version};
 use crate::members::{Agreement, Membership};
 use crate::replica::{Replica, node_state_path};
@@ -21,18 +21,24 @@ use crate::text::Fragment;
 use crate::{AgentName, AnyNode, AttributeUpdate, Edit, Feature, NodeId, NodeName, Now, StartState};
 
 impl Agreement<'_> {
-    /// What the members know of their own nodes. `known`: the pending operations as this node had them.
-    fn history(&self, known: &BTreeMap<InFlightKey, InFlight>, replica: &Replica) -> History {
-        let mut history = History::default();
+    /// What the members know of their own nodes.
+    fn history(&self, replica: &Replica) -> History {
+        let (mut history, known) = (History::default(), replica.history());
         for hello in self.accepted() {
-            history.nodes.extend(hello.history.nodes.clone());
+            for (node, sent) in &hello.history.nodes {
+                // most are unchanged, and replacing them in each round would fragment the heap
+                let kept = known.nodes.get(node).filter(|it| *it == sent).unwrap_or(sent);
+                history.nodes.insert(node.clone(), kept.clone());
+            }
             history.in_flight.extend(hello.history.in_flight.clone());
             history.migrations.extend(hello.history.migrations.clone());
         }
         // older members do not tell timeouts and start delays
         for (key, operation) in &mut history.in_flight {
-            if let Some(own) =
-                known.get(key).filter(|own| own.entry.transition_key == operation.entry.transition_key)
+            if let Some(own) = known
+                .in_flight
+                .get(key)
+                .filter(|own| own.entry.transition_key == operation.entry.transition_key)
             {
                 operation.timeout = operation.timeout.max(own.timeout);
                 operation.start_delay = operation.start_delay.max(own.start_delay);
@@ -47,7 +53,7 @@ impl Agreement<'_> {
             history.close_abandoned_migrations();
         } else {
             // older members would not write it into their replicas
-            history.nodes.values_mut().flat_map(BTreeMap::values_mut).for_each(|it| it.watched = None);
+            history.nodes.values_mut().flat_map(|it| it.values_mut()).for_each(|it| it.watched = None);
         }
         history.put_targets_before();
         history
@@ -330,7 +336,7 @@ impl Store {
     /// Takes the histories and attributes that the members have told. The CIB shows them after [`Store::write_round`].
     pub fn take_round(&mut self, round: &Agreement<'_>, membership: &Membership) {
         let restored = self.restore_nodes(round, membership);
-        let history = round.history(&self.history().in_flight, &self.replica);
+        let history = round.history(&self.replica);
         *self.replica.history_mut() = history;
         self.attributes.replace(round.attributes(&restored, &self.replica, self.replica.history()));
         if round.has(Feature::UnusedAttributesDropped) {

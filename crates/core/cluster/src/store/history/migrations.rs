@@ -146,7 +146,7 @@ impl History {
 
     /// Asserts that no resource with a migration in some history is taken for one without.
     pub(crate) fn check(&self) {
-        let mut histories = self.nodes.values().flatten();
+        let mut histories = self.nodes.values().flat_map(|it| it.iter());
         let is_known = histories.all(|(name, history)| {
             history.entries.values().all(|it| it.operation != Op::MigrateTo)
                 || !history.has_sent(name)

@@ -9,6 +9,7 @@
 mod digest;
 mod entry;
 mod migrations;
+mod node;
 mod resource;
 mod status;
 #[cfg(test)]
@@ -21,6 +22,7 @@ use serde::{Deserialize, Serialize};
 pub use digest::{Digests, digests, reload_action};
 pub(crate) use entry::slot;
 pub use entry::{Entry, NO_TRANSITION};
+pub(crate) use node::{NodeHistory, Revision};
 pub use resource::ResourceHistory;
 
 use crate::executor::Job;
@@ -86,7 +88,7 @@ impl InFlight {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct History {
     #[serde(with = "crate::text::pairs")]
-    pub(super) nodes: BTreeMap<AnyNode, BTreeMap<String, ResourceHistory>>,
+    pub(super) nodes: BTreeMap<AnyNode, NodeHistory>,
     #[serde(with = "crate::text::pairs")]
     pub(super) in_flight: BTreeMap<InFlightKey, InFlight>,
     /// Every member remembers them, since the source's history can be lost before the target's tells.
@@ -209,12 +211,17 @@ impl History {
     #[must_use]
     pub fn of_node(&self, node: &AnyNode) -> &BTreeMap<String, ResourceHistory> {
         static NONE: BTreeMap<String, ResourceHistory> = BTreeMap::new();
-        self.nodes.get(node).unwrap_or(&NONE)
+        self.nodes.get(node).map_or(&NONE, |it| &**it)
+    }
+
+    /// Stays equal only while [`History::of_node`] does.
+    pub(crate) fn revision(&self, node: &AnyNode) -> Revision {
+        self.nodes.get(node).map(NodeHistory::revision).unwrap_or_default()
     }
 
     /// The same for each node.
     pub fn nodes(&self) -> impl Iterator<Item = (&AnyNode, &BTreeMap<String, ResourceHistory>)> {
-        self.nodes.iter()
+        self.nodes.iter().map(|(node, all)| (node, &**all))
     }
 
     /// All pending operations.
@@ -311,7 +318,7 @@ impl History {
     /// The resources of which something is known on a node, or is under way there.
     #[must_use]
     pub fn resources_of(&self, node: &AnyNode) -> Vec<String> {
-        let confirmed = self.nodes.get(node).into_iter().flat_map(BTreeMap::keys).cloned();
+        let confirmed = self.nodes.get(node).into_iter().flat_map(|it| it.keys()).cloned();
         let pending = self.pending_on(node).map(|(key, _)| key.resource.clone());
         let mut names: Vec<String> = confirmed.chain(pending).collect();
         names.sort();
