@@ -33,9 +33,23 @@ pub struct HistoryChange<'a> {
 impl CibDocument {
     /// Makes all these changes with one step of `num_updates`, or none if everything is so already.
     pub fn write_histories(&mut self, changes: &[HistoryChange<'_>]) -> Applied {
+        self.write_history_batches([changes])
+    }
+
+    /// The same for more changes than should be in memory at once.
+    pub fn write_history_batches<'a>(
+        &mut self,
+        batches: impl IntoIterator<Item = impl AsRef<[HistoryChange<'a>]>>,
+    ) -> Applied {
         self.edit_status(|document, status| {
-            let mut index = Index::new(document, status, changes);
-            changes.iter().filter(|change| write(document, status, change, index.of(change))).count() > 0
+            let mut is_changed = false;
+            for batch in batches {
+                let mut index = Index::new(document, status, batch.as_ref());
+                for change in batch.as_ref() {
+                    is_changed |= write(document, status, change, index.of(change));
+                }
+            }
+            is_changed
         })
     }
 

@@ -320,9 +320,10 @@ impl Replica {
         &mut self,
         of: impl IntoIterator<Item = (&'a AnyNode, &'a str)>,
     ) -> bool {
-        let changes =
-            Vec::from_iter(of.into_iter().map(|(node, resource)| self.history.change(node, resource)));
-        let is_changed = self.document.get_mut(&self.history).write_histories(&changes).changed();
+        let (all, history) = (Vec::from_iter(of), &self.history);
+        let by_node = all.chunk_by(|one, next| one.0 == next.0);
+        let batches = by_node.map(|it| Vec::from_iter(it.iter().map(|(node, id)| history.change(node, id))));
+        let is_changed = self.document.get_mut(history).write_history_batches(batches).changed();
         if is_changed {
             self.forget(false);
         }
