@@ -36,42 +36,51 @@ pub fn versioned(document: &Document) -> String {
 /// Tells apart the replicas of one cluster, whose members compare them again and again: of the same elements and attributes
 /// as [`versioned`], without making a text. Equal on every machine.
 pub fn of_replica(document: &Document) -> String {
-    let mut mixer = Mixer(0);
-    mixer.element(document, document.root());
-    format!("{:016x}", mixer.0)
+    let words = |name: &str| {
+        let mut all = Vec::new();
+        for_each_word(name.as_bytes(), |word| all.push(word));
+        all
+    };
+    let names =
+        Vec::from_iter(document.name_table().map(|it| (!NOT_COMPARED.contains(&it)).then(|| words(it))));
+    format!("{:016x}", mix_element(0, document, document.root(), &names))
 }
 
-/// Takes in eight bytes at a time.
-struct Mixer(u64);
-
-impl Mixer {
-    fn element(&mut self, document: &Document, id: NodeId) {
-        self.text(document.name(id));
-        for (name, value) in document.attributes(id).filter(|(name, _)| !NOT_COMPARED.contains(name)) {
-            self.text(name);
-            self.text(value);
-        }
-        document.children(id).for_each(|child| self.element(document, child));
-        // where it ends
-        self.number(u64::MAX);
+/// `names`: the words of each name in the document's table, if it is compared.
+fn mix_element(mut state: u64, document: &Document, id: NodeId, names: &[Option<Vec<u64>>]) -> u64 {
+    for_each_word(document.name(id).as_bytes(), |word| state = mix(state, word));
+    for (name, value) in document.raw_attributes(id) {
+        let Some(name) = &names[name] else { continue };
+        state = name.iter().copied().fold(state, mix);
+        for_each_word(value, |word| state = mix(state, word));
     }
+    state = document.children(id).fold(state, |state, child| mix_element(state, document, child, names));
+    // where it ends
+    mix(state, u64::MAX)
+}
 
-    fn text(&mut self, text: &str) {
-        self.number(text.len() as u64);
-        let mut rest = text.as_bytes();
-        while let Some((chunk, after)) = rest.split_first_chunk() {
-            self.number(u64::from_le_bytes(*chunk));
-            rest = after;
-        }
-        if !rest.is_empty() {
-            self.number(rest.iter().rfold(0, |number, byte| number << 8 | u64::from(*byte)));
-        }
+/// The length, and then eight bytes at a time, padded with zeros. Overlapping reads spare a loop over the last bytes.
+#[inline]
+fn for_each_word(text: &[u8], mut take: impl FnMut(u64)) {
+    take(text.len() as u64);
+    let mut rest = text;
+    while let Some((chunk, after)) = rest.split_first_chunk() {
+        take(u64::from_le_bytes(*chunk));
+        rest = after;
     }
+    let half = |bytes: &[u8; 4]| u64::from(u32::from_le_bytes(*bytes));
+    let byte = |at: usize| u64::from(rest[at]) << (8 * at);
+    if let Some((first, last)) = rest.first_chunk().zip(rest.last_chunk()) {
+        take(half(first) | (half(last) << (8 * (rest.len() - 4))));
+    } else if !rest.is_empty() {
+        take(byte(0) | byte(rest.len() / 2) | byte(rest.len() - 1));
+    }
+}
 
-    fn number(&mut self, number: u64) {
-        let product = u128::from(self.0 ^ number ^ 0x9e37_79b9_7f4a_7c15) * 0xa076_1d64_78bd_642f;
-        self.0 = (product as u64) ^ ((product >> 64) as u64);
-    }
+#[inline]
+fn mix(state: u64, word: u64) -> u64 {
+    let product = u128::from(state ^ word ^ 0x9e37_79b9_7f4a_7c15) * 0xa076_1d64_78bd_642f;
+    (product as u64) ^ ((product >> 64) as u64)
 }
 
 /// Digest of an agent's parameters, which come sorted by name (rule 3.15.1). Histories keep it and plans compare it, so there is
@@ -130,6 +139,16 @@ mod tests {
         assert_eq!(of("<cib a='1' update-user='x'> <!-- y --> </cib>"), of(texts[0]));
         // members of one cluster may run on different machines
         assert_eq!(of(texts[0]), "8dc2d1c151265bcf");
+    }
+
+    #[test]
+    fn words_of_any_length_are_padded_with_zeros() {
+        for length in 0..20 {
+            let (mut text, mut bytes) = (Vec::from_iter(200..200 + length), Vec::new());
+            for_each_word(&text, |word| bytes.extend(word.to_le_bytes()));
+            text.resize(text.len().next_multiple_of(8), 0);
+            assert_eq!(bytes.split_at(8), (&u64::from(length).to_le_bytes()[..], &text[..]));
+        }
     }
 
     #[test]

@@ -191,6 +191,22 @@ impl Document {
             .map(|slot| (self.names.get(slot.name), self.heap_text(slot.start, slot.length)))
     }
 
+    /// Each name that an element or attribute has or had, once.
+    pub fn name_table(&self) -> impl Iterator<Item = &str> {
+        self.names.all()
+    }
+
+    /// For passes over a whole document: each name's position in the [`name_table`](Self::name_table), and the value's bytes.
+    #[inline]
+    pub fn raw_attributes(&self, id: NodeId) -> impl ExactSizeIterator<Item = (usize, &[u8])> {
+        let (source, heap) = (self.source.as_bytes(), self.heap.as_bytes());
+        self.attribute_slots(id).iter().map(move |slot| {
+            let start = slot.start as usize;
+            let rest = if start < source.len() { &source[start..] } else { &heap[start - source.len()..] };
+            (slot.name.0 as usize, &rest[..slot.length as usize])
+        })
+    }
+
     /// The attribute at this position, counted from 0 in document order.
     #[inline]
     pub fn attribute_at(&self, id: NodeId, position: usize) -> Option<(&str, &str)> {

@@ -25,6 +25,11 @@ impl Default for Names {
 }
 
 impl Names {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &str> {
+        self.names.iter().map(|name| &**name)
+    }
+
+    #[inline]
     pub(crate) fn get(&self, id: NameId) -> &str {
         self.names.get(id.0 as usize).map_or("", |name| name)
     }

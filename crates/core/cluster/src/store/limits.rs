@@ -25,12 +25,19 @@ const ENTRY_BYTES: usize = 128;
 
 /// Bytes of a text as XML inside JSON, at most.
 pub(crate) fn encoded_size(text: &str) -> usize {
-    let extra = |byte: u8| match byte {
+    encoded_bytes(text.as_bytes())
+}
+
+/// The most that the encoding adds to one byte.
+const ESCAPE_BYTES: usize = 5;
+
+fn encoded_bytes(text: &[u8]) -> usize {
+    let extra = |byte: &u8| match byte {
         b'\\' => 1,
-        b'"' | b'&' | b'<' | b'>' | ..b' ' => 5,
+        b'"' | b'&' | b'<' | b'>' | ..b' ' => ESCAPE_BYTES,
         _ => 0,
     };
-    text.len() + text.bytes().map(extra).sum::<usize>()
+    text.len() + text.iter().map(extra).sum::<usize>()
 }
 
 fn refuse(what: &str, limit: &str) -> Result<(), Refusal> {
@@ -52,26 +59,33 @@ struct Measure {
 }
 
 impl Measure {
-    fn of(document: &Document) -> Measure {
+    /// `size`: of an attribute's value.
+    fn of(document: &Document, size: impl Fn(&[u8]) -> usize) -> Measure {
+        let names = Vec::from_iter(document.name_table().map(|name| name.len() + r#" =\"\""#.len()));
         let mut measure = Measure::default();
-        measure.add(document, document.root(), 1, false);
+        measure.add(document, document.root(), 1, false, &|name, value| names[name] + size(value));
         measure
     }
 
     /// `is_for_agents`: agents get the attribute sets below this node.
-    fn add(&mut self, document: &Document, node: NodeId, depth: usize, is_for_agents: bool) {
+    fn add(
+        &mut self,
+        document: &Document,
+        node: NodeId,
+        depth: usize,
+        is_for_agents: bool,
+        size: &impl Fn(usize, &[u8]) -> usize,
+    ) {
         if document.kind(node) != NodeKind::Element {
             self.bytes += encoded_size(&document.text(node)) + "<!---->".len();
             return;
         }
-        let (name, before, attributes) = (document.name(node), self.bytes, document.attributes(node));
+        let (name, before, attributes) = (document.name(node), self.bytes, document.raw_attributes(node));
         (self.depth, self.attributes) = (self.depth.max(depth), self.attributes.max(attributes.len()));
         self.bytes += 2 * name.len() + "<></>".len();
-        self.bytes += attributes
-            .map(|(name, value)| name.len() + encoded_size(value) + r#" =\"\""#.len())
-            .sum::<usize>();
+        self.bytes += attributes.map(|(name, value)| size(name, value)).sum::<usize>();
         let is_for_agents = is_for_agents || matches!(name, "resources" | "rsc_defaults" | "op_defaults");
-        document.nodes(node).for_each(|child| self.add(document, child, depth + 1, is_for_agents));
+        document.nodes(node).for_each(|child| self.add(document, child, depth + 1, is_for_agents, size));
         if is_for_agents && matches!(name, "instance_attributes" | "meta_attributes") {
             self.set_bytes = self.set_bytes.max(self.bytes - before);
         }
@@ -80,9 +94,14 @@ impl Measure {
 
 /// A CIB that exceeds a limit already may still be changed in any way that does not make it worse.
 pub(crate) fn check_cib(before: &Document, after: &Document) -> Result<(), Refusal> {
-    let (parser, new) = (xml::Limits::default(), Measure::of(after));
-    let exceeds =
-        |of: fn(&Measure) -> usize, limit: usize| of(&new) > limit && of(&new) > of(&Measure::of(before));
+    // most CIBs would fit even if each byte had to be escaped, so their values need not be read
+    let (parser, mut new) = (xml::Limits::default(), Measure::of(after, |it| it.len() * (1 + ESCAPE_BYTES)));
+    if new.bytes > CIB_BYTES || new.set_bytes > SET_BYTES {
+        new = Measure::of(after, encoded_bytes);
+    }
+    let exceeds = |of: fn(&Measure) -> usize, limit: usize| {
+        of(&new) > limit && of(&new) > of(&Measure::of(before, encoded_bytes))
+    };
     if exceeds(|it| it.attributes, parser.attributes) {
         refuse("attributes of one element", &parser.attributes.to_string())
     } else if exceeds(|it| it.depth, parser.depth as usize) {
