@@ -126,7 +126,7 @@ impl History {
         self.migrated = self
             .nodes
             .values()
-            .flatten()
+            .flat_map(|it| it.iter())
             .filter(has_migrated)
             .map(|(resource, _)| resource.clone())
             .collect();
