@@ -85,11 +85,12 @@ impl Grader<'_> {
             && hit.any(|service| failed.iter().all(|it| it.family != service.family))
     }
 
-    /// While there is no primary, the database's agent refuses to promote a replica that is behind. That causes no new outage.
+    /// While there is no primary, the database's agent refuses to promote a replica that is behind. That can move its
+    /// address, but is not why the primary is gone. Only the replica and the DC log the reason.
     fn is_refused_promotion(&self, incident: &Value, cause: &str, time: u64) -> bool {
         let mut named = self.truth.services.iter().filter(|it| mentions(cause, &it.id));
-        cause.contains("is the best candidate to promote")
-            && items(&incident["outages"]).is_empty()
+        (cause.contains("is the best candidate to promote") || cause.ends_with("(promote)"))
+            && items(&incident["outages"]).iter().all(|it| !mentions(cause, text(&it["service"])))
             && named.any(|it| it.is_promotable && it.hosts_at(time).is_empty())
     }
 
