@@ -333,3 +333,31 @@ fn a_fencing_without_a_result_does_not_hide_a_later_loss() {
     assert_eq!(lost_at(90_000), ["fencing of node2 was requested by ann"]);
     assert_eq!(lost_at(400_000), ["fencing of node2 was requested by ann", "node2 was lost"]);
 }
+
+#[test]
+fn a_result_may_have_waited_for_as_long_as_a_member_was_silent() {
+    let limits = |before: &str, after: &str| {
+        let journal = format!(
+            "1 start web node1\n{before}
+            12000 notice topic=silence nodes=node2 silent_ms=2000
+            22000 view members=node1 lost=node2\n{after}"
+        );
+        let outages = incidents(&record(&journal), &context()).into_iter().flat_map(|it| it.outages);
+        Vec::from_iter(outages.map(|it| (it.at_least_ms, it.at_most_ms)))
+    };
+    let (stop, start) = ("5000 stop web node1", "23000 start web node1 executed=500");
+    assert_eq!(limits(stop, start), [(4500, Some(18_000))]);
+    assert_eq!(limits(stop, &format!("22100 planned\n{start}")), [(17_500, Some(18_000))]);
+    let failure =
+        "22100 monitor web node1 interval=10000 failed=true detected_after=100\n30000 start web node1";
+    assert_eq!(limits("", failure), [(8000, Some(20_100))]);
+}
+
+#[test]
+fn a_daemon_can_join_before_the_others_record_the_end_of_the_previous_one() {
+    let journal = r#"1000@node2 started rebooted=false previous=abrupt started_ms=1000
+        9000@node2 view members=node1+node2 came=node1+node2
+        9010 view members=node1 lost=node2 ends={"node":"node2","how":"daemon"}
+        9010 view members=node1+node2 came=node2"#;
+    assert_eq!(summary(journal), ["the daemon ended unexpectedly on node2"]);
+}

@@ -43,7 +43,8 @@ pub(super) fn start(it: &events::Start) -> What {
     })
 }
 
-pub(super) fn operation(it: &events::Operation<'_>, now: u64) -> Operation {
+/// It has ended between `earliest` and `now`.
+pub(super) fn operation(it: &events::Operation<'_>, earliest: u64, now: u64) -> Operation {
     let outcome = match it.exit_code {
         _ if it.has_failed => Outcome::Failed(failure(it, now)),
         Some(PROMOTED | DEGRADED_PROMOTED) => Outcome::FoundPromoted,
@@ -55,7 +56,7 @@ pub(super) fn operation(it: &events::Operation<'_>, now: u64) -> Operation {
         node: it.node.to_owned(),
         action: it.action.to_owned(),
         interval_ms: Some(it.interval_ms),
-        began_ms: it.executed_ms.map(|it| now.saturating_sub(it)),
+        began_ms: it.executed_ms.map(|it| earliest.saturating_sub(it)),
         outcome,
     }
 }

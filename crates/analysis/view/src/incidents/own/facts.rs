@@ -77,7 +77,9 @@ impl<'e> Translator<'_, 'e> {
         let (writer, message) = (it.run.node, &it.entry.event.message);
         match &it.entry.data {
             Data::Operation(result) if !result.is_refused && (result.has_failed || result.is_done()) => {
-                self.add(What::Operation(operation(result, self.now)));
+                let earliest_ms = self.runs.held_since(it.run, self.now, result).unwrap_or(self.now);
+                let what = What::Operation(operation(result, earliest_ms, self.now));
+                self.record.facts.push(Fact { time_ms: self.now, earliest_ms, what });
             }
             Data::FenceDone(fence) if fence.action != "on" && !fence.has_failed => self.fenced(fence),
             Data::Evidence { resource, node } => self.record.quotes.push(Quote {
@@ -179,6 +181,9 @@ impl<'e> Translator<'_, 'e> {
             return;
         }
         for end in &view.lost {
+            if self.runs.is_replaced_already(it.run, self.now, end) {
+                continue;
+            }
             self.absent.insert(end.node.clone());
             self.summarized.remove(&*end.node);
             self.add(self.runs.departure(it.run, self.now, end, self.leaving.contains(&*end.node)));

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use api::events::{Data, Departure, End, MemberEnd, View};
+use api::events::{Data, Departure, End, MemberEnd, Operation, View};
 
 use super::runs::{Entry, Run, Runs, SAME_TIME, STARTING};
 use crate::incidents::record::{Loss, What};
@@ -13,7 +13,52 @@ const MAX_SILENCE: u64 = 120_000;
 /// Both sides of a split notice it within so many milliseconds of each other.
 const MUTUAL: u64 = 3000;
 
+/// So many events before a result are searched for a silence, so that a flood takes linear time.
+const MAX_HELD: usize = 500;
+
+/// A silence that ends without the loss of a member lasts at most so many milliseconds.
+const SHORT_SILENCE: u64 = 20_000;
+
 impl Runs<'_> {
+    /// Corosync delivers nothing while a member is silent. Since when a result that arrives at this time may have waited.
+    pub fn held_since(&self, run: &Run<'_>, time: u64, result: &Operation<'_>) -> Option<u64> {
+        let began = time.saturating_sub(result.executed_ms.unwrap_or(0));
+        let (mut since, mut limit) = (None, SHORT_SILENCE);
+        for it in run.entries_in(time.saturating_sub(MAX_SILENCE), time).iter().rev().take(MAX_HELD) {
+            match &it.data {
+                Data::Planned(_) if since.is_none() && result.interval_ms == 0 && it.time <= began => break,
+                Data::View(_) | Data::Operation(_) | Data::Attribute { .. } if time - it.time > SAME_TIME => {
+                    break;
+                }
+                Data::View(view) => {
+                    let heard =
+                        view.lost.iter().filter(|it| has_vanished(it)).filter_map(|it| it.last_heard_ms);
+                    since = heard.map(|it| self.corrected(run.node, it)).chain(since).min();
+                    limit = MAX_SILENCE;
+                }
+                Data::Silence { silent_ms, .. } => {
+                    since = since.into_iter().chain([it.time.saturating_sub(*silent_ms)]).min()
+                }
+                _ => {}
+            }
+        }
+        since.filter(|it| (time.saturating_sub(limit)..time).contains(it))
+    }
+
+    /// After a silence, a new daemon can record its join before `witness` records the end of the old one.
+    pub fn is_replaced_already(&self, witness: &Run<'_>, time: u64, end: &MemberEnd) -> bool {
+        let from = time.saturating_sub(SAME_TIME);
+        let is_arrival = |(at, view): &(u64, View<'_>)| {
+            (from..time).contains(at)
+                && view.came.contains(&&*end.node)
+                && view.members.contains(&witness.node)
+        };
+        let has_arrival = |run: &Run<'_>| run.views_in(from, time).iter().any(is_arrival);
+        end.how == Departure::Daemon
+            && self.around(&end.node, time).0.is_some_and(has_arrival)
+            && !has_arrival(witness)
+    }
+
     /// Whether the cluster went on among other nodes than those of this view.
     pub fn is_outside(&self, run: &Run<'_>, time: u64, view: &View<'_>) -> bool {
         let rank = |run: &Run<'_>, time: u64, view: &View<'_>| {
@@ -97,12 +142,10 @@ impl Runs<'_> {
 
         let later = &witness.views[witness.views.partition_point(|it| it.0 < time)..];
         let back = later.iter().find(|it| it.1.came.contains(&&*end.node)).map_or(u64::MAX, |it| it.0);
-        let mut starts = self
-            .starts
-            .get(&end.node)
-            .into_iter()
-            .flat_map(|it| it.range(came.unwrap_or(time.saturating_sub(SAME_TIME))..))
-            .map(|it| it.1);
+        let earliest = came
+            .unwrap_or_else(|| silent_since(witness, time, None).unwrap_or(time).saturating_sub(SAME_TIME));
+        let mut starts =
+            self.starts.get(&end.node).into_iter().flat_map(|it| it.range(earliest..)).map(|it| it.1);
         let start = starts
             .find(|it| Some(self.first_sign(it)) > came)
             .filter(|it| self.first_sign(it) <= back.saturating_add(SAME_TIME));

@@ -18,7 +18,7 @@ impl<'r> Reader<'r> {
             Outcome::Failed(failure) => {
                 let index = self.failed(it, failure);
                 if is_service {
-                    self.follow_failure(it, failure, began, index);
+                    self.follow_failure(it, failure, began, earliest, index);
                 }
             }
             _ if !is_service => {}
@@ -114,7 +114,14 @@ impl<'r> Reader<'r> {
         index
     }
 
-    fn follow_failure(&mut self, it: &'r Operation, failure: &Failure, began: u64, index: usize) {
+    fn follow_failure(
+        &mut self,
+        it: &'r Operation,
+        failure: &Failure,
+        began: u64,
+        earliest: u64,
+        index: usize,
+    ) {
         let (id, node, is_promotable) = (&*it.resource, &*it.node, self.promotable.contains(&*it.resource));
         let serving = if is_promotable { PROMOTED } else { RUNNING };
         match &*it.action {
@@ -125,7 +132,9 @@ impl<'r> Reader<'r> {
                     self.copies.presumed(id, node, self.now);
                 }
                 let alarm = failure.alarm.as_ref().map(|it| it.0);
-                let last_checked = alarm.or_else(|| self.last_check(it, began));
+                let delay = self.now.saturating_sub(earliest);
+                let last_checked =
+                    alarm.map(|it| it.saturating_sub(delay)).or_else(|| self.last_check(it, began));
                 let end = End {
                     last_checked,
                     ..End::certain(last_checked, alarm.unwrap_or(self.now), Some(index))
