@@ -55,7 +55,7 @@ impl Predicate {
             Predicate::Lost(Loss::OutOfReach) => format!("contact with {names} was lost; {UNKNOWN}"),
             Predicate::Crashed => format!("{names} rebooted without a shutdown"),
             Predicate::Restarted => format!("the host or the daemon of {names} restarted without a shutdown"),
-            Predicate::Missing => format!("{names} {was} missing when the cluster started again"),
+            Predicate::Missing => format!("{names} {was} missing after a time without any record"),
             Predicate::Joined => format!("{names} joined"),
             Predicate::Left => format!("{names} left"),
         }
