@@ -130,11 +130,12 @@ impl Grader<'_> {
         );
         self.grades.judge(Check::InventedOutage, near.is_empty().then(|| format!("{claim}; it was up")));
         if !near.is_empty() {
-            let longest: u64 = near.iter().map(|it| it.length()).sum();
-            let is_over = near.iter().all(|it| it.until + self.tolerance.timing < self.period.until);
+            let longest: u64 = near.iter().map(|it| it.length()).fold(0, u64::saturating_add);
+            let is_over =
+                near.iter().all(|it| it.until.saturating_add(self.tolerance.timing) < self.period.until);
             let fault = match said.span.is_open() && is_over && !said.is_in_gap {
                 true => Some(format!("{claim}, and still is; it was up again")),
-                false => (said.least > longest + self.tolerance.timing)
+                false => (said.least.saturating_sub(self.tolerance.timing) > longest)
                     .then(|| format!("{claim}; it was {} at most", seconds(longest))),
             };
             self.grades.judge(Check::WrongLength, fault);
