@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use view::incidents::record::{Loss, Start, What};
+use view::incidents::record::{Loss, Start, Verb, What};
 
 use super::entry::{Entry, Placed, between, near};
 use super::runs::{Run, Runs};
@@ -84,7 +84,7 @@ impl<'e> Members<'e> {
             Message::Gone(_) => self.part(node),
             Message::PeerGone(_)
                 if self.state(node) == Some(State::Leaving)
-                    || self.is_unannounced()
+                    || self.is_unannounced(Some(node))
                     || self.is_unclean(node) =>
             {
                 self.part(node)
@@ -97,6 +97,9 @@ impl<'e> Members<'e> {
                 if it.reason.contains("peer process is no longer") && it.resource.is_empty() =>
             {
                 self.lose_controller(node)
+            }
+            Message::Planned(it) if it.verb == Verb::Fence && entry.message.unclean().is_none() => {
+                self.lose_unnoticed(host, node)
             }
             Message::Began { is_by_dc: true, .. } if self.respawning.contains(node) => self.join(node),
             // the connection to a remote node has its name
@@ -209,9 +212,16 @@ impl<'e> Members<'e> {
         }
     }
 
-    fn is_unannounced(&self) -> bool {
-        self.around(AT_ONCE, 0).iter().any(|it| it.message == Message::Unannounced)
-            || token_losses(self.around(CONSENSUS, 0)).next().is_some()
+    /// Whether Corosync has just lost a member. A loss before `node` joined was that of another.
+    fn is_unannounced(&self, node: Option<&str>) -> bool {
+        let before = self.around(CONSENSUS, 0);
+        let is_join = |it: &&Entry| {
+            matches!(it.message, Message::Member(_)) && Some(it.node()) == node && it.node() != &*it.host
+        };
+        let joined_ms =
+            before.iter().filter(|it| it.time_ms < self.now()).rfind(is_join).map_or(0, |it| it.time_ms);
+        let failures = self.around(AT_ONCE, 0).iter().filter(|it| it.message == Message::Unannounced);
+        failures.chain(token_losses(before)).any(|it| it.time_ms >= joined_ms)
     }
 
     fn is_unclean(&self, node: &str) -> bool {
@@ -230,7 +240,7 @@ impl<'e> Members<'e> {
             other => *other == Message::Announced,
         });
         match (is_announced || self.state(node) == Some(State::Leaving))
-            && !self.is_unannounced()
+            && !self.is_unannounced(Some(node))
             && !self.is_unclean(node)
         {
             true => self.leave(node),
@@ -268,7 +278,7 @@ impl<'e> Members<'e> {
             .around(SCHEDULING, 0)
             .iter()
             .any(|it| it.message == Message::ControllerDied && *it.host == *node);
-        if self.is_unannounced() {
+        if self.is_unannounced(Some(node)) {
             self.lose(node, self.loss(node));
         } else if !is_known && self.state(node) != Some(State::Out) {
             self.lose(node, Loss::DaemonEnded);
@@ -276,15 +286,28 @@ impl<'e> Members<'e> {
         }
     }
 
-    /// Whether the only witnesses of a loss have lost their quorum with it, and have not fenced the node.
+    /// Whether the fault may be that of the only witnesses: they have lost their quorum, or the node is back at once.
     fn is_one_sided(&self, node: &str) -> bool {
         let is_fenced = |it: &Entry| matches!(&it.message, Message::Fenced { target, .. } if target == node);
+        let is_doubt = |it: &Entry| match &it.message {
+            Message::Member(member) => member == node && it.time_ms > self.now(),
+            other => *other == Message::Quorum(false),
+        };
         self.runs.at(node, self.now()).is_none()
-            && self
-                .around(AT_ONCE, AT_ONCE)
-                .iter()
-                .any(|it| it.is_logged && it.message == Message::Quorum(false))
+            && self.around(AT_ONCE, AT_ONCE).iter().any(|it| it.is_logged && is_doubt(it))
             && !self.around(0, RACE).iter().any(is_fenced)
+    }
+
+    /// Nobody logs the loss of a member if all others restart before they notice it. Its own log ends before the DC's start.
+    fn lose_unnoticed(&mut self, dc: &str, node: &str) {
+        let [own, of_dc] = [node, dc].map(|it| self.runs.at(it, self.now()));
+        let ended = own.filter(|it| {
+            it.has_crashed() && of_dc.is_some_and(|dc| dc.has_start && it.last_ms < dc.first_ms)
+        });
+        if let Some(run) = ended.filter(|_| self.state(node) != Some(State::Out)) {
+            self.set(node, State::Out);
+            self.push(What::Lost { node: node.into(), last_seen_ms: Some(run.last_ms), how: Loss::Unknown });
+        }
     }
 
     /// What the lost node's own log shows.
@@ -305,7 +328,8 @@ impl<'e> Members<'e> {
     fn ring(&mut self, joined: &[String], left: &[String]) {
         let around = self.around(2 * AT_ONCE, 2 * AT_ONCE);
         let is_named = around.iter().any(|it| it.message.node().is_some());
-        let has_failed = self.is_unannounced() || around.iter().any(|it| it.message == Message::Unannounced);
+        let has_failed =
+            self.is_unannounced(None) || around.iter().any(|it| it.message == Message::Unannounced);
         let name = |id: &String| format!("the node with id {id}");
         if has_failed && !is_named {
             left.iter().for_each(|id| self.lose(&name(id), Loss::Unknown));

@@ -261,3 +261,38 @@ fn a_restarted_node_knows_nothing_of_the_others_until_it_has_quorum() {
     let gaps = past(&[lines]).record.gaps;
     assert_eq!(Vec::from_iter(gaps.iter().map(|it| it.to_ms - it.from_ms)), [40_000]);
 }
+
+#[test]
+fn a_node_that_is_back_at_once_need_not_be_the_one_at_fault() {
+    let lines = "00:00 a crmd Node b state is now lost\n00:01 a crmd Node b state is now member";
+    assert_eq!(causes(&past(&[lines])), ["contact with b was lost; the cause is unknown"]);
+}
+
+#[test]
+fn a_shutdown_just_after_the_loss_of_another_node_is_no_loss() {
+    let lines = "
+        00:00 a corosync [TOTEM ] Failed to receive the leave message. failed: 2
+        00:00 a crmd Node b state is now lost
+        00:01 a crmd Node c state is now member
+        00:02 a crmd Creating shutdown request for c
+        00:02 a crmd Node c state is now lost";
+    assert_eq!(causes(&past(&[lines])), ["b was lost"]);
+}
+
+#[test]
+fn a_loss_that_nobody_has_noticed_counts_from_the_end_of_the_own_log() {
+    let lines = "
+        00:00 a crmd State transition S_TRANSITION_ENGINE -> S_IDLE
+        00:00 b crmd Result of start operation for web on b: ok
+        00:20 a kernel Linux version 6.1.0
+        00:30 a pacemakerd Starting Pacemaker 2.1.5
+        00:50 a pengine * Fence (reboot) b 'node is unclean'
+        00:50 a pengine Calculated transition 0
+        00:50 a crmd Requesting fencing (reboot) of node b
+        00:51 a crmd Peer b was terminated (reboot) by a on behalf of crmd.7: OK
+        00:55 a crmd Result of start operation for web on a: ok
+        01:30 b kernel Linux version 6.1.0";
+    let past = past(&[lines]);
+    assert_eq!(causes(&past), ["a rebooted without a shutdown", "b was lost"]);
+    assert_eq!(downtimes(&past)[0].1, Some(56));
+}
