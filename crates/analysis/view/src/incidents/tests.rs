@@ -361,3 +361,22 @@ fn a_daemon_can_join_before_the_others_record_the_end_of_the_previous_one() {
         9010 view members=node1+node2 came=node2"#;
     assert_eq!(summary(journal), ["the daemon ended unexpectedly on node2"]);
 }
+
+#[test]
+fn a_node_that_has_just_started_is_not_a_side_of_a_split() {
+    let journal = "1000@node3 view members=node3 came=node3 quorate=false
+        9000 view members=node1 lost=node2 quorate=false
+        9500@node3 view members=node1+node3 came=node1";
+    assert_eq!(summary(journal), ["contact with node2 was lost; the cause is unknown"]);
+}
+
+#[test]
+fn an_attribute_without_effect_explains_nothing_after_the_loss_of_a_node() {
+    let is_blamed = |news: &str| {
+        let mut record = record(&format!("2000 settled\n{news}\n9000 stop db node1"));
+        let [node, name, before, value] = ["node3", "master-db", "1", "2"].map(str::to_owned);
+        record.facts.insert(0, Fact::at(1000, What::Attribute { node, name, before, value }));
+        shown(&record, &context()).concat().contains("master-db")
+    };
+    assert_eq!(["3000 settled", "3000 view lost=node2"].map(is_blamed), [true, false]);
+}

@@ -78,11 +78,16 @@ impl Runs<'_> {
             let is_disjoint = |it: &&(u64, View<'_>)| {
                 it.1.members.iter().all(|it| *it == run.node || !view.members.contains(it))
             };
+            // a node that has just started, and waits for quorum, is not the other side of a split
+            let is_side = |it: &&(u64, View<'_>)| {
+                it.1.is_quorate || !it.1.came.contains(&other.node) || view.lost.is_empty()
+            };
             views.is_empty() && !other.has_start && !view.is_quorate && view.lost.is_empty()
                 || views
                     .iter()
                     .filter(is_apart)
                     .filter(is_disjoint)
+                    .filter(is_side)
                     .any(|(at, it)| rank(other, *at, it) > rank(run, time, view))
         };
         let mut others =

@@ -123,10 +123,14 @@ impl<'r> Reader<'r> {
         node: Option<&str>,
     ) -> usize {
         self.forget_recovered();
-        // once the cluster has been idle, a join explains a change only while nothing newer can
-        self.forget(|it| {
-            kind != Kind::Join && it.incident.kind == Kind::Join && it.has_settled && !it.incident.open
-        });
+        // once the cluster has been idle, a join explains a change only while nothing newer can,
+        // and an attribute only until a member goes
+        let outdates = |old: Kind| match old {
+            Kind::Join => kind != Kind::Join,
+            Kind::Attribute => matches!(kind, Kind::LostNode | Kind::Split | Kind::Fencing | Kind::Shutdown),
+            _ => false,
+        };
+        self.forget(|it| outdates(it.incident.kind) && it.has_settled && !it.incident.open);
         let failure =
             matches!(kind, Kind::Failure | Kind::LostNode | Kind::Split | Kind::Fencing | Kind::SecondCopy);
         let mut cause = Cause {
