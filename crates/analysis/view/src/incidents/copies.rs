@@ -65,6 +65,8 @@ struct Service<'r> {
     /// When it was last known to be stopped on a node, and when all its places were last known.
     stopped: BTreeMap<&'r str, u64>,
     surveyed: Option<u64>,
+    /// Since its last copy, a start may have succeeded without a result.
+    may_have_run: bool,
 }
 
 pub(super) struct Copies<'r> {
@@ -125,8 +127,14 @@ impl<'r> Copies<'r> {
                 self.missing(id, other, began, None);
             }
         }
+        let earliest = if self.services.get(id).is_some_and(|it| it.may_have_run) { 0 } else { began };
         self.found(id, node, now);
-        self.copy(id, node).into_iter().for_each(|it| (it.earliest, it.since) = (began, now));
+        self.copy(id, node).into_iter().for_each(|it| (it.earliest, it.since) = (earliest, now));
+    }
+
+    /// The result of its start or promotion will not come.
+    pub fn lose_start(&mut self, id: &str) {
+        self.services.get_mut(id).into_iter().for_each(|it| it.may_have_run = it.running.is_empty());
     }
 
     /// An agent shows it running.
@@ -258,6 +266,7 @@ impl<'r> Copies<'r> {
         // nothing suggests that this instance was down while the others were
         let since = if stopped.is_none() && self.context.clones.contains(id) { 0 } else { now };
         let new = Copy { node, earliest: stopped.unwrap_or(0), since, ..Copy::default() };
+        service.may_have_run = false;
         let copy = service.running.entry(node).or_insert(new);
         copy.listed = now;
         copy

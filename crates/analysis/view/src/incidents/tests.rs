@@ -380,3 +380,17 @@ fn an_attribute_without_effect_explains_nothing_after_the_loss_of_a_node() {
     };
     assert_eq!(["3000 settled", "3000 view lost=node2"].map(is_blamed), [true, false]);
 }
+
+#[test]
+fn a_start_on_a_node_that_is_then_lost_may_have_succeeded() {
+    let length = |lost: &str| {
+        let journal = format!(
+            r#"1000 planned changes={{"verb":"move","resource":"web","from":"node1","to":"node2"}}
+            2000 stop web node1
+            9000 view lost={lost}
+            22000 start web node1"#
+        );
+        incidents(&record(&journal), &context())[0].outages[0].length.clone()
+    };
+    assert_eq!(["node2", "node3"].map(length), ["down for up to 20 s", "down for 20 s"]);
+}

@@ -76,6 +76,21 @@ impl<'r> Reader<'r> {
         }
     }
 
+    /// A node that is lost may have carried out the starts that were decided for it.
+    pub(super) fn lose_starts(&mut self, node: &str) {
+        for (change, _) in self.decided.values().flatten().filter(|it| it.0.nodes().1 == node) {
+            let serves = match change.verb {
+                Verb::Recover | Verb::Restart | Verb::Move | Verb::Start => {
+                    change.was_promoted || !self.promotable.contains(&*change.resource)
+                }
+                verb => verb == Verb::Promote,
+            };
+            if serves && !change.is_blocked {
+                self.copies.lose_start(&change.resource);
+            }
+        }
+    }
+
     /// The incident that a change belongs to. Without a cause on record, that is one which says so.
     pub(super) fn cause_of(&mut self, change: &Change) -> usize {
         let known = self.blamed(change).or_else(|| Some(self.best_link(change)?.1));

@@ -110,6 +110,9 @@ impl<'r> Reader<'r> {
     }
 
     pub(super) fn depart(&mut self, name: &'r str, state: State, index: usize, last_seen: Option<u64>) {
+        if state != State::Left && !matches!(self.node(name).state, State::Lost | State::Fenced) {
+            self.lose_starts(name);
+        }
         let (now, node) = (self.now, self.node(name));
         if !matches!(node.state, State::Lost | State::Fenced) {
             node.gone_ms = now;
