@@ -394,3 +394,17 @@ fn a_start_on_a_node_that_is_then_lost_may_have_succeeded() {
     };
     assert_eq!(["node2", "node3"].map(length), ["down for up to 20 s", "down for 20 s"]);
 }
+
+#[test]
+fn a_node_that_was_back_before_its_fencing_was_confirmed_can_be_lost_again() {
+    let journal = "1000 fence_started target=node2 user=ann
+        9000 view lost=node2
+        9001 view came=node2
+        9100 fence_done target=node2
+        12000 start web node2
+        90000 view lost=node2";
+    assert_eq!(
+        summary(journal),
+        ["fencing of node2 was requested by ann", "node2 was lost; web still down or out of reach"]
+    );
+}

@@ -239,6 +239,17 @@ impl<'r> Reader<'r> {
         }
     }
 
+    /// A node can reboot and join before its fencing is confirmed. A later start there shows that it has remained a member.
+    pub(super) fn worked(&mut self, name: &str, began: u64) {
+        if let Some(node) =
+            self.nodes.get_mut(name).filter(|it| it.state == State::Fenced && it.gone_ms < began)
+        {
+            node.state = State::Member;
+            self.copies.regain(name, began);
+            self.copies.monitoring.set(Pause::Absence(name.to_owned()), false, began);
+        }
+    }
+
     pub(super) fn shutdown_requested(&mut self, name: &'r str, by: &str) {
         if !matches!(self.node(name).state, State::Leaving | State::Lost | State::Fenced) {
             let title = format!("{name} requested shutdown{}", words::part(", ", by));

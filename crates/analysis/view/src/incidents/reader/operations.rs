@@ -52,9 +52,13 @@ impl<'r> Reader<'r> {
                 if self.causes[index].incident.failure && !self.copies.is_known(id) {
                     self.admit(index, format!("where {id} ran before, and so its downtime"));
                 }
+                self.worked(node, began);
                 self.copies.started(id, node, began, self.now);
             }
-            (Verb::Start, true) => self.copies.missing(id, node, began, None),
+            (Verb::Start, true) => {
+                self.worked(node, began);
+                self.copies.missing(id, node, began, None);
+            }
             (Verb::Migrate, false) => self.copies.found(id, node, began),
             (Verb::Stop | Verb::Demote, _) => {
                 if verb == Verb::Demote || !is_promotable {
