@@ -53,6 +53,8 @@ cargo xtask COMMAND
   lab [--reference] [--baseline PROGRAM] [--only SCENARIO] [--runs N]
                               timed scenarios on hosts made on this machine (root), in turn with the reference
                               stack or another build; 'lab --help' lists them, and describes 'lab series'
+  bench scale [--nodes N] [--resources N] [--rejoins N] [--reference] [--baseline PROGRAM]
+                              CPU time and memory of a large cluster on Corosync (root)
   bench endurance [--rejoins N] [--resources N]
                               the daemons' memory over many rejoins, and resources created and deleted
   bench dialects [--this PROGRAM]
