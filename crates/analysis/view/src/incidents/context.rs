@@ -185,7 +185,7 @@ pub fn seen(model: &Model<'_>) -> Vec<What> {
     places.retain(|id, (nodes, probed)| {
         !unclear.contains(id) && (!nodes.is_empty() || !online.is_empty() && online.is_subset(probed))
     });
-    let places = places.into_iter().map(|(id, (nodes, _))| What::Seen { resource: id.to_owned(), nodes });
+    let places = What::seen(places.into_iter().map(|(id, (nodes, _))| (id.to_owned(), nodes))).into_iter();
     let extra = scheduler::state::extra_copies(model).into_iter();
     places.chain(extra.map(|it| What::SecondCopy { resource: it.resource, nodes: it.nodes })).collect()
 }

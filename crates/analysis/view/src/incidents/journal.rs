@@ -62,7 +62,7 @@ fn of_fact(fact: &Fact) -> Option<Event> {
         }
         What::Note { text, is_failure: true, .. } => warning("notice", text, &[]),
         What::Requested { text, .. } | What::Note { text, .. } => info("notice", text, &[]),
-        What::Quorum(_) | What::Seen { .. } | What::Maintenance { .. } => return None,
+        What::Quorum(_) | What::Seen(_) | What::Maintenance { .. } => return None,
     })
 }
 

@@ -1,5 +1,7 @@
 //! The input of the timeline: what a source shows, on one clock and without repeats. Any fact may come without the others.
 
+use std::sync::Arc;
+
 use serde::Serialize;
 
 #[derive(Clone, Debug, Default)]
@@ -83,6 +85,23 @@ impl Fact {
     }
 }
 
+/// All nodes that provide a service; for a promotable clone, those where it is promoted.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Placement {
+    pub resource: String,
+    pub nodes: Vec<String>,
+}
+
+impl What {
+    /// Takes resources with their nodes. `None` if there are none.
+    pub(super) fn seen(places: impl IntoIterator<Item = (String, Vec<String>)>) -> Option<What> {
+        let all = Vec::from_iter(
+            places.into_iter().map(|(resource, nodes)| Arc::new(Placement { resource, nodes })),
+        );
+        (!all.is_empty()).then_some(What::Seen(all))
+    }
+}
+
 /// Resources are named without the number of an instance. A text that is not known is empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum What {
@@ -105,11 +124,8 @@ pub enum What {
     },
     Quorum(bool),
     Operation(Operation),
-    /// All nodes that provide a service according to a CIB; for a promotable clone, those where it is promoted.
-    Seen {
-        resource: String,
-        nodes: Vec<String>,
-    },
+    /// Where services run according to a CIB. Thousands of CIBs share most of their entries.
+    Seen(Vec<Arc<Placement>>),
     /// More copies or primaries than are allowed.
     SecondCopy {
         resource: String,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cib::difference::Difference;
 use view::incidents::decisions;
-use view::incidents::record::{Change, What};
+use view::incidents::record::{Change, Placement, What};
 use xml::{Document, Element};
 
 use super::messages::results::{self, Reported};
@@ -39,7 +39,8 @@ pub(super) struct Snapshot {
     /// User, program and node of the last change of the configuration.
     pub author: [String; 3],
     pub plan: Vec<Change>,
-    pub second_copies: Vec<What>,
+    /// Where services run, and the second copies.
+    pub seen: Vec<What>,
 }
 
 /// An entry of the resource history.
@@ -63,6 +64,7 @@ pub(super) struct Digest {
     pub secrets: BTreeSet<(String, String)>,
     pub unreadable: Vec<String>,
     previous: Option<Document>,
+    placements: BTreeSet<Arc<Placement>>,
 }
 
 /// `last`: a CIB that no plan was made of, with its time.
@@ -118,9 +120,7 @@ impl Digest {
         });
         let nodes = hosts.collect();
         let dc = model.nodes.values().find(|it| it.is_dc).map(|it| it.name.to_string()).unwrap_or_default();
-        let mut second_copies = view::incidents::seen(&model);
-        second_copies.retain(|it| matches!(it, What::SecondCopy { .. }));
-        second_copies.shrink_to_fit();
+        let seen = self.shared(view::incidents::seen(&model));
         scheduler::schedule(&mut model);
         let mut attributes = BTreeMap::new();
         for state in root.child("status").into_iter().flat_map(|it| it.children_named("node_state")) {
@@ -162,8 +162,23 @@ impl Digest {
             author: ["update-user", "update-client", "update-origin"]
                 .map(|it| root.attr(it).unwrap_or_default().to_owned()),
             plan: decisions::in_brief(&model),
-            second_copies,
+            seen,
         });
+    }
+
+    /// Replaces each placement by an equal one of an earlier input, to save memory.
+    fn shared(&mut self, mut seen: Vec<What>) -> Vec<What> {
+        for what in &mut seen {
+            let What::Seen(placements) = what else { continue };
+            for placement in placements {
+                match self.placements.get(placement) {
+                    Some(known) => placement.clone_from(known),
+                    None => _ = self.placements.insert(placement.clone()),
+                }
+            }
+        }
+        seen.shrink_to_fit();
+        seen
     }
 
     fn add_operation(&mut self, element: Element<'_>, node: &str, resource: &str, rank: Rank) {

@@ -205,7 +205,7 @@ impl<'e> Translator<'_, 'e> {
                 places.entry(id.to_owned()).or_default().push(it.node);
             }
         }
-        places.into_iter().for_each(|(resource, nodes)| self.add(What::Seen { resource, nodes }));
+        What::seen(places).into_iter().for_each(|it| self.add(it));
         joined.maintenance.into_iter().for_each(|is_on| self.add(What::Maintenance { subject: None, is_on }));
     }
 

@@ -94,7 +94,9 @@ impl<'r> Reader<'r> {
             What::Lost { node, last_seen_ms, how } => self.lost(node, *last_seen_ms, *how),
             What::Quorum(has_quorum) => self.quorum(*has_quorum),
             What::Operation(operation) => self.operation(operation, fact.earliest_ms),
-            What::Seen { resource, nodes } => self.copies.surveyed(resource, nodes, self.now),
+            What::Seen(all) => {
+                all.iter().for_each(|it| self.copies.surveyed(&it.resource, &it.nodes, self.now))
+            }
             What::SecondCopy { resource, nodes } => self.second_copy(resource, nodes),
             What::Decision { input, changes } => self.decision(input.as_deref(), changes),
             What::Idle => self.idle(),

@@ -77,7 +77,8 @@ pub(super) fn facts(entries: &[Entry], snapshots: &[Snapshot], gaps: &[Gap]) -> 
                 };
                 snapshot
                     .into_iter()
-                    .flat_map(|it| &it.second_copies)
+                    .flat_map(|it| &it.seen)
+                    .filter(|it| matches!(it, What::SecondCopy { .. }))
                     .for_each(|it| push(position, it.clone()));
                 push(
                     position,
@@ -90,12 +91,10 @@ pub(super) fn facts(entries: &[Entry], snapshots: &[Snapshot], gaps: &[Gap]) -> 
             // between gaps, the operations show where services run
             Message::Snapshot { position: index, .. } => {
                 let passed = gaps.partition_point(|it| it.from_ms < entry.time_ms);
-                let input = snapshots[*index]
-                    .input
-                    .as_ref()
-                    .filter(|_| gaps_at_last_input.replace(passed) != Some(passed));
-                let cib = input.and_then(|it| it.read().ok());
-                cib.iter().flat_map(|it| seen(it, entry.time_ms)).for_each(|it| push(position, it));
+                let snapshot = &snapshots[*index];
+                if snapshot.input.is_some() && gaps_at_last_input.replace(passed) != Some(passed) {
+                    snapshot.seen.iter().for_each(|it| push(position, it.clone()));
+                }
             }
             Message::SecondCopy(resource) => {
                 let nodes = found_on(near(entries, position, PROBES, 0), resource);
