@@ -16,14 +16,23 @@ pub const FILE: &str = "50-pacemaker.conf";
 pub const DESCRIPTION: &str = "Cluster Controlled";
 
 /// Units that run a cluster's manager.
-const MANAGERS: &str = "systole.service pacemaker.service pacemaker_remote.service";
+pub const MANAGERS: [&str; 3] = ["systole.service", "pacemaker.service", "pacemaker_remote.service"];
 
 /// `unit` is a full name, such as `web.service`. systemd has to reload afterwards.
 pub fn write(directory: &Path, unit: &str) -> io::Result<()> {
+    write_with(directory, unit, &format!("Before={}\n", MANAGERS.join(" ")))
+}
+
+/// The same without the order, for a start while the manager stops.
+pub fn write_unordered(directory: &Path, unit: &str) -> io::Result<()> {
+    write_with(directory, unit, "")
+}
+
+fn write_with(directory: &Path, unit: &str, order: &str) -> io::Result<()> {
     let directory = directory.join(format!("{unit}.d"));
     fs::DirBuilder::new().recursive(true).mode(0o755).create(&directory)?;
     let service = if unit.ends_with(".service") { "\n[Service]\nRestart=no\n" } else { "" };
     let file = directory.join(FILE);
-    fs::write(&file, format!("[Unit]\nDescription={DESCRIPTION} {unit}\nBefore={MANAGERS}\n{service}"))?;
+    fs::write(&file, format!("[Unit]\nDescription={DESCRIPTION} {unit}\n{order}{service}"))?;
     fs::set_permissions(&file, fs::Permissions::from_mode(0o644))
 }

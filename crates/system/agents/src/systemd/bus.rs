@@ -253,6 +253,12 @@ impl Bus {
         Ok(job.as_str().to_owned())
     }
 
+    /// Whether a job has not begun yet.
+    pub(super) async fn is_waiting(&self, job: &str) -> Result<bool, BusError> {
+        let message = self.call(job, PROPERTIES, "Get", &(JOB, "State")).await?;
+        Ok(String::try_from(&message.body().deserialize::<Variant<'_>>()?)? == "waiting")
+    }
+
     async fn get(&self, path: &str, property: &str) -> Result<Message, BusError> {
         self.call(path, PROPERTIES, "Get", &(UNIT, property)).await
     }

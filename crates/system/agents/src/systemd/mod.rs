@@ -6,6 +6,7 @@
 //! but the operation that waits for it.
 
 mod bus;
+mod deadlock;
 mod hung;
 pub mod logind;
 mod overrides;
@@ -282,7 +283,10 @@ impl Systemd {
         if verb != Verb::Stop {
             *lock(waiting) = Some(job.clone());
         }
-        let end = self.end_of(&job, unit, signals).await?;
+        let end = tokio::select! {
+            end = self.end_of(&job, unit, signals) => end?,
+            never = self.prevent_deadlock(unit, &job), if verb != Verb::Stop => match never {},
+        };
         let is_stopped = verb == Verb::Stop && matches!(&end, JobEnd::Removed(result) if result == DONE);
         let mut outcome = job_outcome(unit, verb, end);
         if is_stopped {

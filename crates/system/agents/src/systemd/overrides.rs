@@ -47,6 +47,12 @@ impl Overrides {
         Some(self.count_change())
     }
 
+    /// Keeps the drop-in, but no longer orders the unit before the manager.
+    pub(super) fn remove_order(&self, unit: &Unit) -> Option<u64> {
+        (self.is_set(unit) && drop_in::write_unordered(&self.directory, unit.name()).is_ok())
+            .then(|| self.count_change())
+    }
+
     /// Before a stop: with it, systemd would wait for the end of the cluster before it stops the unit. `description` is the
     /// one that systemd has: an earlier daemon may have died between the removal and the reload.
     pub(super) fn remove(&self, unit: &Unit, description: &str) -> Option<u64> {

@@ -155,6 +155,9 @@ impl Fake {
     }
 
     fn property(&self, path: &str, property: &str) -> Variant<'static> {
+        if path.starts_with("/job/") {
+            return Variant::from("running");
+        }
         let world = lock(&self.0);
         let (name, unit) = world.units.iter().find(|(name, _)| path_of(name) == path).unwrap();
         match property {
