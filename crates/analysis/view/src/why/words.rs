@@ -131,7 +131,7 @@ fn cause(it: &Cause) -> String {
         }
         Cause::NoStandby { resource } => {
             format!(
-                "{resource} has no standby that is in sync: if replication is synchronous, commits are blocked"
+                "{resource} has no standby that its agent has rated as in sync: if replication is synchronous, commits may be blocked"
             )
         }
         Cause::Starting { resource } => format!("{resource} is still starting"),
