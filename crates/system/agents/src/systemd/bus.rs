@@ -201,10 +201,7 @@ impl Bus {
 
     /// A property of a unit that is a text.
     pub(super) async fn unit_text(&self, path: &str, property: &str) -> Result<String, BusError> {
-        let message = self.get(path, property).await?;
-        let body = message.body();
-        let value: Variant<'_> = body.deserialize()?;
-        Ok(String::try_from(&value)?)
+        self.text(path, UNIT, property).await
     }
 
     /// Whether the conditions of a unit were met when it was last to be started.
@@ -226,8 +223,7 @@ impl Bus {
 
     /// A property of a service that is a text.
     pub(super) async fn service_text(&self, path: &str, property: &str) -> Result<String, BusError> {
-        let message = self.call(path, PROPERTIES, "Get", &(SERVICE, property)).await?;
-        Ok(String::try_from(&message.body().deserialize::<Variant<'_>>()?)?)
+        self.text(path, SERVICE, property).await
     }
 
     /// Whether a service has a main process, and its stop leaves the others alone.
@@ -255,8 +251,12 @@ impl Bus {
 
     /// Whether a job has not begun yet.
     pub(super) async fn is_waiting(&self, job: &str) -> Result<bool, BusError> {
-        let message = self.call(job, PROPERTIES, "Get", &(JOB, "State")).await?;
-        Ok(String::try_from(&message.body().deserialize::<Variant<'_>>()?)? == "waiting")
+        Ok(self.text(job, JOB, "State").await? == "waiting")
+    }
+
+    async fn text(&self, path: &str, interface: &str, property: &str) -> Result<String, BusError> {
+        let message = self.call(path, PROPERTIES, "Get", &(interface, property)).await?;
+        Ok(String::try_from(&message.body().deserialize::<Variant<'_>>()?)?)
     }
 
     async fn get(&self, path: &str, property: &str) -> Result<Message, BusError> {
