@@ -316,7 +316,10 @@ impl Vm {
                 "-drive",
                 &format!("file={folder}/{disk}.raw,format=raw,if=none,id={disk},cache=unsafe"),
             ]);
-            qemu.args(["-device", &format!("virtio-blk-pci,drive={disk},serial={disk},share-rw=on")]);
+            qemu.args([
+                "-device",
+                &format!("virtio-blk-pci,id={disk}-device,drive={disk},serial={disk},share-rw=on"),
+            ]);
         }
         for (index, bridge) in NETWORKS.iter().enumerate() {
             qemu.args([
