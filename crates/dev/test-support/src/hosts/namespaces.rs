@@ -413,7 +413,9 @@ impl Hosts for Namespaces {
     }
 
     fn heal(&self, name: &str) -> io::Result<()> {
-        self.in_lan(&["ip", "link", "set", &self.port(name)?, "master", &self.bridge(name)?])
+        let plugged = self.in_lan(&["ip", "link", "set", &self.port(name)?, "master", &self.bridge(name)?]);
+        // a host that is off has no port, and gets a connected one when it boots
+        if self.is_on(name) { plugged } else { Ok(()) }
     }
 }
 
