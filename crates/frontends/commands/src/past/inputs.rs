@@ -25,6 +25,13 @@ pub(super) struct NodeState {
     pub is_remote: bool,
 }
 
+impl NodeState {
+    /// It is a member, and is neither shutting down nor to be fenced.
+    pub fn is_staying(&self) -> bool {
+        self.is_online && !self.is_leaving && !self.is_unclean
+    }
+}
+
 pub(super) struct Snapshot {
     /// `None` for the CIB at the end of the source.
     pub input: Option<Input>,
@@ -110,7 +117,8 @@ impl Digest {
         let mut model = decisions::model(&cib, clock::LOCAL.at(time).into());
         let hosts = model.nodes.values().filter(|it| !it.is_guest()).map(|it| {
             let state = NodeState {
-                is_online: it.online || it.pending,
+                // a host on which only Corosync runs is pending too
+                is_online: if it.pending { it.expected_up } else { it.online },
                 is_unclean: it.unclean,
                 is_expected: it.expected_up,
                 is_leaving: it.shutdown,

@@ -65,6 +65,23 @@ fn inputs_alone_show_a_lost_host_but_not_since_when() {
 }
 
 #[test]
+fn inputs_alone_show_whether_a_shutdown_was_completed() {
+    let request = "<transient_attributes id='1'><instance_attributes id='s'><nvpair id='p' name='shutdown' value='1'/>\
+                   </instance_attributes></transient_attributes><lrm>";
+    let leaving = ("pe-input-1.xml", input(T + 10, "", "", "").replacen("<lrm>", request, 1));
+    let lost = input(T + 20, LOST, "", "").replace(LOST, FENCED);
+    let found = causes(&[leaving.clone(), ("pe-warn-0.xml", lost)]);
+    assert!(found[1].starts_with("node1 was lost"), "{found:?}");
+
+    let (moved, only_corosync) = (operation("start", 5, 0, T + 12), FENCED.replace("false", "true"));
+    let left = input(T + 20, &only_corosync, "", &moved);
+    let back = input(T + 900, FENCED, "", &moved)
+        .replace(FENCED, "in_ccm='true' crmd='online' join='member' expected='member'");
+    let found = causes(&[leaving, ("pe-input-2.xml", left), ("pe-input-3.xml", back)]);
+    assert!(found[1].starts_with("node1 joined"), "{found:?}");
+}
+
+#[test]
 fn logs_in_another_zone_give_the_last_sign_of_life_and_show_a_split() {
     let mut files = lost_host();
     let log = "Nov 15 03:43:22.000 [7] node2 corosync notice  [TOTEM ] A processor failed, forming new configuration: token timed out (3000ms), waiting

@@ -216,9 +216,14 @@ impl<'e> Operations<'e> {
             began_ms.saturating_sub(AT_ONCE),
             entry.time_ms + entry.earliest_ms.saturating_sub(began_ms) + AT_ONCE,
         );
+        let overlaps =
+            |known: &Done| known.earliest_ms <= to_ms && from_ms <= self.entries[known.position].time_ms;
         let is_same = |known: &Done| match known.result.call {
-            Some(call) => result.call == Some(call),
-            None => known.earliest_ms <= to_ms && from_ms <= self.entries[known.position].time_ms,
+            // a node that has restarted uses the same ids again
+            Some(call) => {
+                result.call == Some(call) && (known.result.witness != Witness::History || overlaps(known))
+            }
+            None => overlaps(known),
         };
         let same = self
             .similar(result, from_ms.saturating_sub(DISAGREEMENT), to_ms + DISAGREEMENT)

@@ -12,7 +12,7 @@ use crate::past::messages::Message;
 pub(super) const AT_ONCE: u64 = 2000;
 
 /// Both sides notice a split within so many milliseconds, unless one was paused.
-const MUTUAL: u64 = 15_000;
+pub(super) const MUTUAL: u64 = 15_000;
 
 /// A fence race is decided within so many milliseconds.
 pub(super) const RACE: u64 = 120_000;

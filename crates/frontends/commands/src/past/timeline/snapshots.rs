@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use view::incidents::Context;
-use view::incidents::record::{Outcome, Verb};
+use view::incidents::record::{Change, Outcome, Verb};
 
 use super::entry::Entry;
 use super::logs::Hosts;
 use super::runs::Runs;
+use super::sides::MUTUAL;
 use crate::past::inputs::{Digest, NodeState, Rank, Recorded, Snapshot};
 use crate::past::messages::Message;
 
@@ -17,8 +18,11 @@ pub(super) const DISAGREEMENT: u64 = 120_000;
 /// The history rounds both the beginning and the length of an operation down to seconds.
 const ROUNDING: u64 = 1999;
 
-/// A cluster that has done nothing for so many milliseconds is idle.
+/// A cluster that has done nothing for so many milliseconds is idle, even if results of its plan are missing.
 const QUIET: u64 = 3000;
+
+/// The most inputs in a row that are recognised as those of the other side of a split.
+const MAX_FOREIGN: usize = 200;
 
 /// The order of operations that ended in the same second.
 const PHASES: [&str; 7] = ["demote", "stop", "migrate_to", "migrate_from", "start", "promote", "monitor"];
@@ -49,7 +53,7 @@ pub(super) fn add(
         entries.iter().any(|it| matches!(it.message, Message::Attribute { before: Some(_), .. }));
     let mut added = Vec::new();
     for (position, now) in moments.iter().enumerate() {
-        let before = position.checked_sub(1).map(|it| moments[it]);
+        let before = now.predecessor(&moments[..position]);
         let results = results(history.remove(&now.snapshot.rank).unwrap_or_default(), before, now, hosts);
         let is_next = before.is_some_and(|it| {
             results.iter().all(|result| it.explains(result, context))
@@ -67,10 +71,11 @@ pub(super) fn add(
                 .fold(it.time_ms, |last, it| last.max(it.time_ms))
         });
         let when_done = |message| Entry { time_ms: done_ms, earliest_ms: done_ms, ..now.entry(message) };
+        let quiet_ms = if before.is_some_and(|it| it.is_carried_out(&results)) { 999 } else { QUIET };
         added.extend(results);
         if before
             .is_some_and(|it| !it.is_logged && it.targets().all(|node| now.targets().all(|it| it != node)))
-            && done_ms + QUIET < now.time_ms
+            && done_ms + quiet_ms < now.time_ms
         {
             added.push(when_done(Message::Idle));
         }
@@ -135,6 +140,46 @@ fn moments<'d>(
 }
 
 impl Moment<'_> {
+    /// The input that this one follows from. In a split, the other side's inputs lie between them.
+    fn predecessor(&self, earlier: &[Self]) -> Option<Self> {
+        let misses = |one: &Self, other: &Self| {
+            one.snapshot.nodes.get(&other.snapshot.dc).is_some_and(|it| !it.is_online)
+        };
+        let count = earlier.iter().rev().take(MAX_FOREIGN).take_while(|it| misses(it, self)).count();
+        let (own, foreign) = earlier.split_at(earlier.len() - count);
+        let is_split = foreign.first().is_some_and(|other| {
+            own.last()
+                .into_iter()
+                .chain([self])
+                .any(|it| misses(it, other) && it.time_ms.abs_diff(other.time_ms) <= MUTUAL)
+        });
+        if is_split { own.last() } else { earlier.last() }.copied()
+    }
+
+    /// Whether the last action of each planned change has succeeded.
+    fn is_carried_out(&self, results: &[Entry]) -> bool {
+        let done = BTreeSet::from_iter(results.iter().filter_map(|entry| match &entry.message {
+            Message::Result(it) if !it.has_failed() => {
+                Some((&*it.operation.resource, &*it.operation.node, &*it.operation.action))
+            }
+            _ => None,
+        }));
+        self.snapshot.plan.iter().all(|it| {
+            let action = match it.verb {
+                Verb::Recover | Verb::Restart | Verb::Move => "start",
+                Verb::Migrate => "migrate_from",
+                verb => verb.name(),
+            };
+            // the history keeps only the last action on each node
+            let later = match action {
+                "start" => "promote",
+                "demote" => "stop",
+                same => same,
+            };
+            [action, later].iter().any(|action| done.contains(&(&it.resource, it.nodes().1, action)))
+        })
+    }
+
     fn entry(&self, message: Message) -> Entry {
         let earliest_ms = self.time_ms.saturating_sub(if self.is_logged { 0 } else { 999 });
         Entry {
@@ -157,9 +202,7 @@ impl Moment<'_> {
     /// Whether no history was erased between the two, by a fencing or a restart of the cluster.
     fn leads_to(&self, next: &Moment<'_>, results: &[Entry]) -> bool {
         let (old, new) = (self.snapshot, next.snapshot);
-        let is_staying = |it: &Snapshot| {
-            it.nodes.get(&old.dc).is_some_and(|it| it.is_online && !it.is_leaving && !it.is_unclean)
-        };
+        let is_staying = |it: &Snapshot| it.nodes.get(&old.dc).is_some_and(NodeState::is_staying);
         let has_restarted =
             if old.dc == new.dc { new.rank.1 < old.rank.1 } else { is_staying(old) && is_staying(new) };
         let done = BTreeSet::from_iter(results.iter().filter_map(changed));
@@ -170,8 +213,10 @@ impl Moment<'_> {
         // a transition that was aborted on its way, or waits for a fencing, is planned again
         let goes_on =
             self.targets().next().is_some() || old.plan.iter().any(|it| done.contains(&*it.resource));
-        // a recovery that is still due shows that the failure is still in the history
-        let pending = new.plan.iter().filter(|it| goes_on || it.verb == Verb::Recover);
+        let unmoved = BTreeSet::from_iter(next.targets().flat_map(|node| unmoved(old, new, node)));
+        // a recovery or a lost node's stop that is still due shows that its history is still there
+        let is_kept = |it: &Change| it.verb == Verb::Recover || unmoved.contains(&*it.resource);
+        let pending = new.plan.iter().filter(|it| goes_on || is_kept(it));
         let again = BTreeSet::from_iter(pending.map(|it| &it.resource));
         let lacks_result = starts.any(|it| !done.contains(&*it.resource) && !again.contains(&it.resource));
         !has_restarted && (!lacks_result || next.time_ms <= self.time_ms + QUIET)
@@ -250,18 +295,27 @@ fn fencing(before: &Moment<'_>, now: &Moment<'_>, results: &[Entry]) -> Vec<Entr
     }))
 }
 
+/// The resources that both plans take from a node. A node that is gone with any of them has not completed a shutdown.
+fn unmoved<'d>(before: &'d Snapshot, now: &'d Snapshot, node: &str) -> BTreeSet<&'d str> {
+    let is_taken = |it: &&Change| it.from == node && it.verb != Verb::Fence && !it.is_blocked;
+    let [old, new] =
+        [before, now].map(|it| BTreeSet::from_iter(it.plan.iter().filter(is_taken).map(|it| &*it.resource)));
+    &old & &new
+}
+
 fn members(before: Option<&Snapshot>, now: &Snapshot) -> Vec<Message> {
     let mut all = Vec::new();
     for (node, state) in &now.nodes {
         let old = before.and_then(|it| it.nodes.get(node));
         let was = |test: fn(&NodeState) -> bool| old.is_some_and(test);
-        if !state.is_online && state.is_expected && !state.is_leaving {
+        let is_cut_short = || state.is_unclean && before.is_some_and(|it| !unmoved(it, now, node).is_empty());
+        if !state.is_online && (state.is_expected && !state.is_leaving || is_cut_short()) {
             all.extend((now.input.is_some() || old.is_some()).then(|| Message::Unclean(node.clone())));
         } else if !state.is_online {
             all.extend(was(|it| it.is_online && it.is_leaving).then(|| Message::Gone(node.clone())));
         } else if state.is_leaving {
             all.push(Message::Leaving(node.clone()));
-        } else if !state.is_unclean && was(|it| !it.is_online || it.is_unclean || it.is_leaving) {
+        } else if !state.is_unclean && was(|it| !it.is_staying()) {
             all.extend(was(|it| it.is_online && it.is_leaving).then(|| Message::Gone(node.clone())));
             all.push(Message::Member(node.clone()));
         }
@@ -279,7 +333,8 @@ fn attributes(before: &Snapshot, now: &Snapshot) -> Vec<Message> {
     let keys = BTreeSet::from_iter(before.attributes.keys().chain(now.attributes.keys()));
     Vec::from_iter(keys.into_iter().filter_map(|key @ (node, name)| {
         let [old, value] = [before, now].map(|it| it.attributes.get(key).cloned().unwrap_or_default());
-        let has_stayed = [before, now].iter().all(|it| it.nodes.get(node).is_some_and(|it| it.is_online));
+        // a node that was leaving or was fenced comes back without its attributes
+        let has_stayed = before.nodes.get(node)?.is_staying() && now.nodes.get(node)?.is_online;
         (old != value && has_stayed).then(|| Message::Attribute {
             node: node.clone(),
             name: name.clone(),

@@ -141,6 +141,46 @@ fn check_downtimes(past: &Past) {
     }
 }
 
+/// Pacemaker 2.1.5 wrote these in the system test `live::incidents`. node1 reboots and uses its call ids again, both sides of a
+/// split save inputs, and settings are reverted after five seconds.
+#[test]
+fn inputs_alone_agree_with_what_was_done() {
+    let past =
+        open(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src/past/timeline/tests/inputs-alone.tar.xz"));
+    let done = [
+        "web failed on node1",
+        "web failed on node1",
+        // a cleanup has erased the results of that recovery
+        "the cause is unknown",
+        "the cause is unknown",
+        "db failed on node1",
+        "pingd of node1 changed from 1000 to 0",
+        "pingd of node1 changed from 0 to 1000",
+        "files: target-role=Stopped",
+        "standby=on",
+        "standby removed",
+        "node1 requested shutdown",
+        "node1 joined",
+        "files failed on node1",
+        "node1 joined",
+        "node1 was lost",
+        "node1 joined",
+        "split: node1 was cut off",
+        "node1 joined",
+        "node1 was lost",
+        "node1 joined",
+    ];
+    let all = listed(&past);
+    assert_eq!(all.len(), done.len(), "{:#?}", causes(&past));
+    for (incident, cause) in all.iter().zip(done) {
+        let is_brief = incident.outages.iter().all(|it| it.at_least_ms < 1000);
+        assert!(
+            incident.cause.contains(cause) && (is_brief || cause != "node1 joined"),
+            "{cause}: {incident:#?}"
+        );
+    }
+}
+
 test_data::needs_shared!(
     "needs ../shared: records of Pacemaker clusters",
     #[test]
