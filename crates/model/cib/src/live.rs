@@ -32,11 +32,7 @@ pub struct HistoryChange<'a> {
 
 impl CibDocument {
     /// Makes all these changes with one step of `num_updates`, or none if everything is so already.
-    pub fn write_histories(&mut self, changes: &[HistoryChange<'_>]) -> Applied {
-        self.write_history_batches([changes])
-    }
-
-    /// The same for more changes than should be in memory at once.
+    /// Only one batch is in memory at a time.
     pub fn write_history_batches<'a>(
         &mut self,
         batches: impl IntoIterator<Item = impl AsRef<[HistoryChange<'a>]>>,
@@ -269,7 +265,7 @@ mod tests {
             &[("b", "0"), ("c", "0"), ("d", "0")],
         ];
         for (number, step) in (1..).zip(steps) {
-            let applied = document.write_histories(&[change(step)]);
+            let applied = document.write_history_batches([[change(step)]]);
             assert!(applied.touched.status && !applied.touched.configuration);
             assert_eq!(document.version().num_updates, number);
             let ops = step.iter().map(|(id, code)| format!("<lrm_rsc_op id=\"{id}\" rc-code=\"{code}\"/>"));
@@ -280,11 +276,11 @@ mod tests {
     #[test]
     fn what_is_so_already_makes_no_version() {
         let mut document = CibDocument::empty("pacemaker-3.0", "3.16.1");
-        document.write_histories(&[change(&[("a", "0")])]);
-        assert!(!document.write_histories(&[change(&[("a", "0")])]).changed());
+        document.write_history_batches([[change(&[("a", "0")])]]);
+        assert!(!document.write_history_batches([[change(&[("a", "0")])]]).changed());
         let gone = HistoryChange { element: None, ..change(&[]) };
-        assert!(document.write_histories(std::slice::from_ref(&gone)).changed());
-        assert!(!document.write_histories(&[gone]).changed());
+        assert!(document.write_history_batches([std::slice::from_ref(&gone)]).changed());
+        assert!(!document.write_history_batches([[gone]]).changed());
         assert_eq!(document.version().num_updates, 2);
     }
 
@@ -292,12 +288,12 @@ mod tests {
     fn a_resource_may_come_and_go_within_one_batch() {
         let mut document = CibDocument::empty("pacemaker-3.0", "3.16.1");
         let gone = HistoryChange { element: None, ..change(&[]) };
-        document.write_histories(&[
+        document.write_history_batches([[
             change(&[("a", "0")]),
             gone,
             change(&[("b", "0")]),
             change(&[("c", "0")]),
-        ]);
+        ]]);
         assert_eq!(status(&document), resource("<lrm_rsc_op id=\"c\" rc-code=\"0\"/>"));
     }
 
@@ -307,8 +303,8 @@ mod tests {
         let mut first = change(&[("a", "0")]);
         let element = first.element.as_mut().expect("just given");
         element.entries[0].push(("op-secure-digest", "x".into()));
-        document.write_histories(&[first]);
-        assert!(document.write_histories(&[change(&[("a", "0")])]).changed());
+        document.write_history_batches([[first]]);
+        assert!(document.write_history_batches([[change(&[("a", "0")])]]).changed());
         assert_eq!(status(&document), resource("<lrm_rsc_op id=\"a\" rc-code=\"0\"/>"));
     }
 }
