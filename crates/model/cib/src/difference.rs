@@ -186,6 +186,11 @@ fn note(document: &Document, element: NodeId, owner: &(String, String), objects:
 }
 
 impl Difference {
+    /// Some agents keep theirs in the configuration.
+    pub fn is_promotion_score(&self) -> bool {
+        self.kind == "node" && self.setting().is_some_and(|name| name.starts_with("master-"))
+    }
+
     /// The name of the setting that differs, if it is one.
     pub fn setting(&self) -> Option<&str> {
         let What::Setting { name, .. } = &self.what else { return None };

@@ -46,11 +46,10 @@ fn subject(it: &Difference, context: &Context) -> Option<String> {
     is_known.then_some(&*it.id).or(moved).map(str::to_owned)
 }
 
-/// Some agents keep theirs in the configuration.
 fn promotion_score(it: &Difference) -> Option<What> {
     let difference::What::Setting { name, before, after } = &it.what else { return None };
     let [before, value] = [before, after].map(|it| it.clone().unwrap_or_default());
-    (it.kind == "node" && name.starts_with("master-")).then(|| What::Attribute {
+    it.is_promotion_score().then(|| What::Attribute {
         node: it.id.clone(),
         name: name.clone(),
         before,

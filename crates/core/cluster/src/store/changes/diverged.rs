@@ -1,6 +1,6 @@
 //! Finds the changes that another history has never had.
 
-use cib::difference::What;
+use cib::difference::{Difference, What};
 
 use super::{Changes, ConfigurationChange};
 
@@ -15,6 +15,12 @@ impl ConfigurationChange {
 
     fn epoch(&self) -> u32 {
         self.version.split('.').nth(1).and_then(|it| it.parse().ok()).unwrap_or(0)
+    }
+
+    fn is_only_scores_of_an_agent(&self) -> bool {
+        self.agent.is_some()
+            && !self.differences.is_empty()
+            && self.differences.iter().all(Difference::is_promotion_score)
     }
 
     /// The program and what it has changed, without values: every user may read this.
@@ -35,7 +41,7 @@ impl ConfigurationChange {
 
 impl Changes {
     /// The changes that `other` lacks for certain, oldest first. It may also have dropped or combined entries, so one that is
-    /// merely missing there does not count.
+    /// merely missing there does not count. Nor do the promotion scores of agents, which nobody should repeat by hand.
     pub(crate) fn missing_from(&self, other: &Changes) -> Vec<&ConfigurationChange> {
         let last = other.entries.back().map_or(0, |it| it.number);
         let is_absent = |own: &ConfigurationChange| !other.entries.iter().any(|it| it.is(own));
@@ -45,6 +51,7 @@ impl Changes {
             (is_unconfirmed || own.number > last || other.entries.iter().any(|it| it.number == own.number))
                 && is_absent(own)
         };
-        self.after(0).skip_while(|it| !has_diverged(it)).filter(|it| is_absent(it)).collect()
+        let diverged = self.after(0).skip_while(|it| !has_diverged(it));
+        diverged.filter(|it| is_absent(it) && !it.is_only_scores_of_an_agent()).collect()
     }
 }

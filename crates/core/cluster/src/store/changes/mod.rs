@@ -256,6 +256,25 @@ mod tests {
     }
 
     #[test]
+    fn only_the_promotion_scores_of_an_agent_are_discarded_without_a_report() {
+        let person = Client { program: "pcs".to_owned(), ..Client::default() };
+        let agent = tool(Some("an agent"));
+        for (client, name, count) in
+            [(&agent, "master-db", 0), (&agent, "standby", 1), (&person, "master-db", 1)]
+        {
+            let with = |value: i32| {
+                let set = format!(
+                    "<instance_attributes id='s'><nvpair id='p' name='{name}' value='{value}'/></instance_attributes>"
+                );
+                cib(0, &format!("<nodes><node id='1' uname='node1'>{set}</node></nodes>"))
+            };
+            let mut changes = Changes::default();
+            note_by(&mut changes, client, &with(1000), &with(-1000));
+            assert_eq!(changes.missing_from(&Changes::default()).len(), count, "{name}");
+        }
+    }
+
+    #[test]
     fn agents_and_unknown_hooks_push_out_nobody_else() {
         for (agent, count, last) in [(Some("an agent"), 2, "x=520 (was 0)"), (None, 501, "x=520 (was 519)")] {
             let mut changes = Changes::default();
