@@ -18,6 +18,9 @@ pub(super) const DISAGREEMENT: u64 = 120_000;
 /// The history rounds both the beginning and the length of an operation down to seconds.
 const ROUNDING: u64 = 1999;
 
+/// The time of an input is rounded down to seconds.
+const REST_OF_SECOND: u64 = 999;
+
 /// A cluster that has done nothing for so many milliseconds is idle, even if results of its plan are missing.
 const QUIET: u64 = 3000;
 
@@ -71,14 +74,9 @@ pub(super) fn add(
                 .fold(it.time_ms, |last, it| last.max(it.time_ms))
         });
         let when_done = |message| Entry { time_ms: done_ms, earliest_ms: done_ms, ..now.entry(message) };
-        let quiet_ms = if before.is_some_and(|it| it.is_carried_out(&results)) { 999 } else { QUIET };
+        let was_idle = before.is_some_and(|it| !it.is_logged && it.ends_before(now, &results, done_ms));
         added.extend(results);
-        if before
-            .is_some_and(|it| !it.is_logged && it.targets().all(|node| now.targets().all(|it| it != node)))
-            && done_ms + quiet_ms < now.time_ms
-        {
-            added.push(when_done(Message::Idle));
-        }
+        added.extend(was_idle.then(|| when_done(Message::Idle)));
         let mut messages = vec![Message::Snapshot { position, is_next }];
         if !is_covered && (now.snapshot.input.is_some() || runs.nodes().next().is_none()) {
             let (left, others): (Vec<_>, Vec<_>) = members(before.map(|it| it.snapshot), now.snapshot)
@@ -132,7 +130,7 @@ fn moments<'d>(
         }
         all.push(Moment {
             snapshot,
-            time_ms: line.map_or((second + 999).max(after), |it| it.1),
+            time_ms: line.map_or((second + REST_OF_SECOND).max(after), |it| it.1),
             is_logged: line.is_some(),
         });
     }
@@ -154,6 +152,12 @@ impl Moment<'_> {
                 .any(|it| misses(it, other) && it.time_ms.abs_diff(other.time_ms) <= MUTUAL)
         });
         if is_split { own.last() } else { earlier.last() }.copied()
+    }
+
+    /// Whether its transition, whose last result came at `done_ms`, was over before the next input.
+    fn ends_before(&self, next: &Moment<'_>, results: &[Entry], done_ms: u64) -> bool {
+        let quiet_ms = if self.is_carried_out(results) { REST_OF_SECOND } else { QUIET };
+        self.targets().all(|node| next.targets().all(|it| it != node)) && done_ms + quiet_ms < next.time_ms
     }
 
     /// Whether the last action of each planned change has succeeded.
@@ -181,7 +185,7 @@ impl Moment<'_> {
     }
 
     fn entry(&self, message: Message) -> Entry {
-        let earliest_ms = self.time_ms.saturating_sub(if self.is_logged { 0 } else { 999 });
+        let earliest_ms = self.time_ms.saturating_sub(if self.is_logged { 0 } else { REST_OF_SECOND });
         Entry {
             time_ms: self.time_ms,
             earliest_ms,
