@@ -96,10 +96,21 @@ pub fn depends_on(root: &Path, test: &str, file: &str) -> bool {
         "crates/dev/xtask/src/dist/",
         "packaging/",
     ];
+    /// Paths in `system-tests` that only some tests use, and how the names of those begin.
+    const PRIVATE: [(&str, &str); 5] = [
+        ("twin/", TWIN),
+        ("src/twin/", TWIN),
+        ("random/known-faults.list", "random::"),
+        ("machines/first-outage/", "machines::first-outage"),
+        ("machines/upgrade/", "machines::upgrade"),
+    ];
+    let inside = file.strip_prefix("crates/dev/system-tests/").unwrap_or_default();
+    if PRIVATE.iter().any(|(path, users)| inside.starts_with(path) && !test.starts_with(users)) {
+        return false;
+    }
     // the name of a test may continue with its hosts and its peer
     let is_own = |script: &str| format!("{test}-").starts_with(&format!("{}-", script.replace('/', "::")));
-    let script = file.strip_prefix("crates/dev/system-tests/").and_then(|rest| rest.strip_suffix(".txt"));
-    if let Some(script) = script.filter(|script| script.matches('/').count() == 1) {
+    if let Some(script) = inside.strip_suffix(".txt").filter(|script| script.matches('/').count() == 1) {
         return is_own(script) || test == TWIN && script.starts_with("twin/");
     }
     let is_on_packages =
@@ -128,6 +139,10 @@ mod tests {
             ("remote::node-2.1.5", "crates/dev/system-tests/remote/node.txt", true),
             ("remote::node", "crates/dev/system-tests/remote/guest.txt", false),
             ("twin::life", "crates/dev/system-tests/twin/lists/accepted.txt", true),
+            ("lab::losses", "crates/dev/system-tests/twin/lists/accepted.txt", false),
+            ("lab::losses", "crates/dev/system-tests/random/known-faults.list", false),
+            ("random::short", "crates/dev/system-tests/random/known-faults.list", true),
+            ("machines::upgrade-rolling", "crates/dev/system-tests/machines/upgrade/node.part", true),
             ("twin::", "crates/dev/system-tests/twin/life.txt", true),
             ("random::seed1-3x100", "crates/analysis/grader/src/lib.rs", true),
             ("random::seed1-3x100", "docs/guides/postgresql.md", true),
