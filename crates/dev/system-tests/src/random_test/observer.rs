@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{fs, io, thread};
@@ -30,6 +30,8 @@ pub type Sighting<'s> = (&'s str, bool, String);
 pub struct Observer {
     truth: Mutex<Truth>,
     is_closed: AtomicBool,
+    /// When the last complete count began.
+    counted: AtomicU64,
 }
 
 impl Observer {
@@ -48,7 +50,7 @@ impl Observer {
 
     pub fn of(nodes: Vec<String>, services: Vec<Service>) -> Observer {
         let truth = Truth { nodes, services, faults: Vec::new() };
-        Observer { truth: Mutex::new(truth), is_closed: AtomicBool::new(false) }
+        Observer { truth: Mutex::new(truth), is_closed: AtomicBool::new(false), counted: AtomicU64::new(0) }
     }
 
     pub fn truth(&self) -> MutexGuard<'_, Truth> {
@@ -59,12 +61,18 @@ impl Observer {
         self.is_closed.store(true, Ordering::Relaxed);
     }
 
+    /// Whether it has looked at every host after this time.
+    pub fn has_counted_since(&self, time: u64) -> bool {
+        self.counted.load(Ordering::Relaxed) > time
+    }
+
     /// Counts copies until it is closed. A copy's span ends at its last sighting, so two that overlap have both run at one moment.
     pub fn watch<'s>(&self, hosts: &Containers, census: impl Fn(&Path) -> Vec<Sighting<'s>>) {
         let nodes = self.truth().nodes.clone();
         // by host and sighting: the copy's position, and when it was seen last
         let mut open: BTreeMap<(&str, Sighting), (usize, u64)> = BTreeMap::new();
         while !self.is_closed.load(Ordering::Relaxed) {
+            let began = now();
             for node in &nodes {
                 let before = now();
                 let seen = hosts
@@ -96,6 +104,7 @@ impl Observer {
                     }
                 }
             }
+            self.counted.store(began, Ordering::Relaxed);
             thread::sleep(PAUSE);
         }
     }

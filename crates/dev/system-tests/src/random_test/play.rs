@@ -111,6 +111,8 @@ impl Player<'_> {
     fn step(&mut self, step: &Step, browser: &Browser, asks_incidents: bool) -> io::Result<Played> {
         self.driver.wait(Duration::from_secs(5), |_| browser.answers().next().is_some())?;
         let mut played = Played::new(&step.text, now());
+        // a copy ends at its last sighting, which must be in this step even if the first event ends it
+        self.driver.wait(PATIENCE, |it| it.observer.has_counted_since(played.period.from))?;
         step.events.iter().try_for_each(|event| self.event(event, &mut played))?;
         let has_roll = step.events.iter().any(|it| matches!(it, Event::Roll { .. }));
         if has_roll {
