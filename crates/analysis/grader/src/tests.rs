@@ -244,6 +244,25 @@ fn a_warning_must_name_something_that_is_the_case() {
 }
 
 #[test]
+fn a_start_has_failed_if_the_last_copy_on_that_node_was_killed_at_once() {
+    let said = json!({ "services": [], "problems": [{ "text": "web on c: the last start of web failed" }] });
+    for (copies, killed_on, is_true) in [
+        (&[(16, 17)][..], "c", true),
+        (&[(16, 17)], "b", false),
+        (&[(12, 17)], "c", false),
+        (&[(16, 17), (19, 19)], "c", false),
+        (&[], "c", false),
+    ] {
+        let kill = Fault { service: Some("web".to_owned()), ..fault(Kind::FailedService, killed_on, 17, 40) };
+        let change = |it: &mut Truth| {
+            it.services[0].copies.extend(copies.iter().map(|&(from, until)| copy("c", from, until)));
+            it.faults.push(kill);
+        };
+        assert_eq!(failing(change, |it| it.status("b", 50_000, &said)).is_empty(), is_true, "{copies:?}");
+    }
+}
+
+#[test]
 fn can_fail_over_is_wrong_if_one_fault_leaves_the_service_down() {
     let check = |it: &mut Grader<'_>| it.failover("b", &status("up", "ok"), 30_000);
     assert_eq!(failing(|_| {}, check), []);

@@ -50,6 +50,11 @@ impl Grader<'_> {
             let past = self.truth.faults.iter().filter(|it| it.span.from <= time);
             return past.filter(|it| kinds.contains(&it.kind) && hits(it)).count() >= *least;
         }
+        let was_killed =
+            |it: &&Service| nodes.iter().any(|node| self.was_killed_in_last_start(it, node, time));
+        if said.contains("the last start of") && services.iter().any(was_killed) {
+            return true;
+        }
         let is_troubled = |service: &&Service| {
             let replicas = service.copies.iter().filter(|it| it.is_replica);
             let lacks_replica = service.is_promotable
@@ -65,5 +70,16 @@ impl Grader<'_> {
         // to a node that is cut off, the others are missing
         let is_cause = |it: &Fault| hits(it) || it.kind == Kind::Split && it.hits(asked);
         self.truth.faults_at(time).any(is_cause) || services.iter().any(is_troubled)
+    }
+
+    fn was_killed_in_last_start(&self, service: &Service, node: &str, time: u64) -> bool {
+        let copies = service.copies.iter().filter(|it| it.host == node && it.span.from <= time);
+        let last = copies.map(|it| it.span).max().filter(|it| it.length() <= self.tolerance.timing);
+        self.truth.faults.iter().any(|it| {
+            it.kind == Kind::FailedService
+                && it.hits(node)
+                && it.service.as_ref() == Some(&service.id)
+                && last.is_some_and(|last| last.widened(self.tolerance.timing).contains(it.span.from))
+        })
     }
 }
