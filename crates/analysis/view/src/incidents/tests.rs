@@ -170,6 +170,36 @@ fn an_upgrade_is_not_a_failure_but_a_crash_of_the_daemon_is() {
     assert_eq!(after("abrupt"), ["the daemon ended unexpectedly on node2"]);
 }
 
+/// node1 loses power, and is back before node2 has given up on it. Of node2 there are only the events that it has sent.
+const QUICK_REBOOT: &str = "1 daemon
+    1 view members=node1+node2
+    2 start web node2
+    1000 stop web node2
+    11000 planned transition=1
+    12000@node2 notice topic=silence nodes=node1 silent_ms=900
+    15000 started rebooted=true previous=abrupt last_alive_ms=11000 started_ms=15000
+    15001 view members=node1 came=node1 quorate=false
+    18000@node2 view members=node1+node2
+    18001 view members=node1+node2 came=node2";
+
+#[test]
+fn a_result_may_have_waited_for_the_reboot_of_its_writer() {
+    let all = incidents(&record(&format!("{QUICK_REBOOT}\n18050 start web node2 executed=2000")), &context());
+    assert_eq!(Vec::from_iter(all.iter().flat_map(|it| &it.outages).map(|it| it.at_least_ms)), [8000]);
+}
+
+#[test]
+fn a_daemon_that_ends_after_a_quick_reboot_is_not_a_lost_node() {
+    let all = summary(&format!(
+        r#"{QUICK_REBOOT}
+        30000@node2 view members=node2 lost=node1 ends={{"node":"node1","how":"daemon"}}
+        30150@node2 view members=node1+node2 came=node1
+        30200 started rebooted=false previous=abrupt last_alive_ms=25000 started_ms=30030
+        30200 view members=node1+node2 came=node1+node2"#
+    ));
+    assert_eq!(all.last().unwrap(), "the daemon ended unexpectedly on node1");
+}
+
 #[test]
 fn the_loser_of_a_fence_race_does_not_blame_the_winner() {
     let journal = "1 start web node1

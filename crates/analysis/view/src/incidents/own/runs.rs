@@ -90,6 +90,8 @@ pub(super) struct Runs<'e> {
     pub of_node: BTreeMap<&'e str, Vec<Run<'e>>>,
     /// The starts of each node's daemon by their time, also those that only others have recorded.
     pub starts: BTreeMap<String, BTreeMap<u64, Start>>,
+    /// See [`excerpts`].
+    pub excerpts: BTreeSet<&'e str>,
     /// What is added to the times of each node.
     offsets: BTreeMap<&'e str, i64>,
 }
@@ -108,8 +110,8 @@ impl<'e> Runs<'e> {
             entries.sort_by_key(|it| (it.time, it.event.sequence));
             entries.dedup_by(|one, other| one.event == other.event);
         }
-        let mut runs = Runs { of_node: BTreeMap::new(), starts: BTreeMap::new(), offsets: offsets(&records) };
-        let excerpts = excerpts(&records);
+        let (excerpts, offsets) = (excerpts(&records), offsets(&records));
+        let mut runs = Runs { of_node: BTreeMap::new(), starts: BTreeMap::new(), excerpts, offsets };
         for (node, mut entries) in records {
             for it in &mut entries {
                 it.time = runs.corrected(node, it.time);
@@ -119,11 +121,11 @@ impl<'e> Runs<'e> {
                     _ => {}
                 }
             }
-            let max_pause = if excerpts.contains(node) { MAX_PAUSE } else { u64::MAX };
+            let max_pause = if runs.excerpts.contains(node) { MAX_PAUSE } else { u64::MAX };
             runs.of_node
                 .insert(node, divide(entries, max_pause).into_iter().map(|it| Run::new(node, it)).collect());
         }
-        for (node, own) in runs.of_node.iter_mut().filter(|it| !excerpts.contains(it.0)) {
+        for (node, own) in runs.of_node.iter_mut().filter(|it| !runs.excerpts.contains(it.0)) {
             complete(own, runs.starts.entry((*node).to_owned()).or_default());
             if let Some(last) = own.last_mut().filter(|it| it.exit.is_none()) {
                 let has_successor = runs.starts[*node].last_key_value().is_some_and(|it| *it.0 > last.until);

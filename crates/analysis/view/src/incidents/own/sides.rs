@@ -33,7 +33,8 @@ impl Runs<'_> {
                 Data::View(view) => {
                     let heard =
                         view.lost.iter().filter(|it| has_vanished(it)).filter_map(|it| it.last_heard_ms);
-                    since = heard.map(|it| self.corrected(run.node, it)).chain(since).min();
+                    let own = self.silent_reboot(run, it.time).filter(|_| view.came.contains(&result.node));
+                    since = heard.map(|it| self.corrected(run.node, it)).chain(own).chain(since).min();
                     limit = MAX_SILENCE;
                 }
                 Data::Silence { silent_ms, .. } => {
@@ -43,6 +44,13 @@ impl Runs<'_> {
             }
         }
         since.filter(|it| (time.saturating_sub(limit)..time).contains(it))
+    }
+
+    /// Since when the writer itself was silent, if it has crashed and may be back before the others have given up on it.
+    fn silent_reboot(&self, run: &Run<'_>, time: u64) -> Option<u64> {
+        let start = self.starts.get(run.node)?.range(..=time).next_back()?.1;
+        let has_crashed = start.rebooted == Some(true) && start.previous == End::Abrupt;
+        start.last_alive_ms.filter(|it| has_crashed && time.saturating_sub(*it) <= SHORT_SILENCE)
     }
 
     /// After a silence, a new daemon can record its join before `witness` records the end of the old one.
@@ -135,16 +143,25 @@ impl Runs<'_> {
         }
     }
 
+    /// When a node last joined `witness` before this time. An excerpt lacks the joins that its receiver has recorded too.
+    fn arrival(&self, witness: &Run<'_>, time: u64, node: &str) -> Option<u64> {
+        let last = |run: &Run<'_>, until: u64, other: &str| {
+            let is_arrival = |it: &&Entry<'_>| match &it.data {
+                Data::View(view) => view.came.contains(&other),
+                Data::Joined(joined) => joined.members.contains(&other),
+                _ => false,
+            };
+            run.entries_in(0, until).iter().rfind(is_arrival).map(|it| it.time)
+        };
+        let earlier = time.saturating_sub(SAME_TIME);
+        let own = self.around(node, earlier).0.filter(|_| self.excerpts.contains(witness.node));
+        last(witness, time.saturating_sub(1), node).max(own.and_then(|it| last(it, earlier, witness.node)))
+    }
+
     /// `None` if its own record shows that it left in order.
     fn loss(&self, witness: &Run<'_>, time: u64, end: &MemberEnd) -> Option<Loss> {
         // its next run may have begun before the others noticed
-        let is_arrival = |it: &&Entry<'_>| match &it.data {
-            Data::View(view) => view.came.contains(&&*end.node),
-            Data::Joined(joined) => joined.members.contains(&&*end.node),
-            _ => false,
-        };
-        let came = witness.entries_in(0, time.saturating_sub(1)).iter().rfind(is_arrival).map(|it| it.time);
-
+        let came = self.arrival(witness, time, &end.node);
         let later = &witness.views[witness.views.partition_point(|it| it.0 < time)..];
         let back = later.iter().find(|it| it.1.came.contains(&&*end.node)).map_or(u64::MAX, |it| it.0);
         let earliest = came
