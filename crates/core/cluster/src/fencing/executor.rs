@@ -17,6 +17,9 @@ use crate::time::Now;
 /// Pause before a failed action is repeated, in milliseconds.
 const PAUSE: u64 = 1000;
 
+/// How long an order waits for its withdrawal when the target has returned, in milliseconds (rule 4.22.11).
+const JOIN_GRACE: u64 = 2000;
+
 const SWITCH_ON: &str = "/on/";
 
 /// Orders under way on this node.
@@ -46,6 +49,12 @@ struct FenceJob {
     /// The runs that had begun before this order came.
     #[serde(default)]
     earlier_runs: Vec<OperationId>,
+    /// See [`Circumstances::is_target_back`].
+    #[serde(default)]
+    is_target_back: bool,
+    /// It has waited for [`JOIN_GRACE`].
+    #[serde(default)]
+    had_grace: bool,
 }
 
 /// What the node knows when an order comes.
@@ -55,6 +64,8 @@ pub struct Circumstances {
     pub splits: bool,
     /// The target is a cluster node and no member, so that nothing can be started there or sent there.
     pub is_target_away: bool,
+    /// The target has returned, so the order is likely to be withdrawn.
+    pub is_target_back: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,7 +90,7 @@ impl FenceExecutor {
     pub fn order(
         &mut self,
         order: FenceOrder,
-        Circumstances { splits, is_target_away }: Circumstances,
+        Circumstances { splits, is_target_away, is_target_back }: Circumstances,
         devices: &Devices,
         agents: &mut Executor,
         now: Now,
@@ -96,9 +107,20 @@ impl FenceExecutor {
         let run = |job: &FenceJob| if let State::Running(id) = job.state { Some(id) } else { None };
         let earlier_runs = self.jobs.iter().filter_map(run).collect();
         let job = FenceJob::new(order, device.clone(), State::Metadata);
-        self.jobs.push(FenceJob { is_split, was_target_away: is_target_away, earlier_runs, ..job });
+        self.jobs.push(FenceJob {
+            is_split,
+            was_target_away: is_target_away,
+            is_target_back,
+            earlier_runs,
+            ..job
+        });
         self.metadata(agents, now, out);
         None
+    }
+
+    /// Updates [`Circumstances::is_target_back`] of all orders.
+    pub fn note_returns(&mut self, is_target_back: impl Fn(&FenceOrder) -> bool) {
+        self.jobs.iter_mut().for_each(|job| job.is_target_back = is_target_back(&job.order));
     }
 
     /// The operation is over: what has not begun of it does no harm any more, and what runs is not repeated.
@@ -268,11 +290,18 @@ impl FenceJob {
             is_split: false,
             was_target_away: false,
             earlier_runs: Vec::new(),
+            is_target_back: false,
+            had_grace: false,
         }
     }
 
     /// Delays are over: acts as soon as the device is free.
     fn begin(&mut self, agents: &mut Executor, now: Now, out: &mut Outbox) {
+        if self.is_target_back && !self.had_grace {
+            self.had_grace = true;
+            self.state = State::Delay(now.monotonic + JOIN_GRACE);
+            return;
+        }
         if !agents.take_device(&self.device.id, self.device.action_limit) {
             self.state = State::Waiting;
             return;

@@ -8,7 +8,7 @@ use super::scene::{Host, Scene};
 use crate::context::Context;
 use crate::execution::Execution;
 use crate::fencing::executor::{Circumstances, switched_on};
-use crate::fencing::{FenceOrder, Offer, WATCHDOG_DEVICE};
+use crate::fencing::{DC_CLIENT, FenceOrder, Offer, WATCHDOG_DEVICE};
 use crate::{
     AnyNode, Body, EventKind, ExecutionStatus, ExitCode, FenceRecord, FenceRequest, FenceState, NodeId,
     OperationResult, Output, Severity,
@@ -104,6 +104,7 @@ impl Fencing {
         let circumstances = Circumstances {
             splits: may_split(&order, self.devices.all(), cx),
             is_target_away: matches!(self.scene(cx).node(&order.target), AnyNode::Cluster(id) if !cx.view().members.contains(&id)),
+            is_target_back: is_target_back(&order, self.history.get(&order.operation), &self.scene(cx), cx),
         };
         let told = match self.history.is_withdrawn(&order.operation) && !order.has_begun {
             true => Some(own_devices::refused(&order, NOT_WANTED)),
@@ -145,7 +146,9 @@ impl Fencing {
 
     /// Limits and delays of what this node does, and of what it owns if it takes part in fencing now.
     pub fn check_deadlines(&mut self, execution: &mut Execution, cx: &mut Context) {
-        self.suspects.watch(&Scene::new(&self.hearing, cx), &self.history);
+        let scene = Scene::new(&self.hearing, cx);
+        self.suspects.watch(&scene, &self.history);
+        self.devices.note_returns(|it| is_target_back(it, self.history.get(&it.operation), &scene, cx));
         self.devices.check_delays(&mut Host::new(execution, cx));
         if cx.membership.may_fence() {
             let steps =
@@ -202,6 +205,17 @@ impl Fencing {
         cx.send(Body::FenceDone(record));
         cx.membership.proceed_without(target).into_iter().for_each(|body| cx.broadcast(body));
     }
+}
+
+/// Whether an absent node that the DC wants fenced is joining, or has joined with a new daemon. This node's hello did not keep it
+/// out, so a device that began now would reset a member, which would then be fenced again (rule 4.22.11).
+fn is_target_back(order: &FenceOrder, record: Option<&FenceRecord>, scene: &Scene<'_>, cx: &Context) -> bool {
+    record.is_some_and(|record| {
+        let is_revocable = record.client == DC_CLIENT && record.takes_down() && !order.has_begun;
+        is_revocable
+            && if cx.is_joined() { !scene.is_about_latest_run(record) } else { !record.target_was_online }
+            && matches!(scene.node(&order.target), AnyNode::Cluster(id) if scene.view.members.contains(&id))
+    })
 }
 
 /// How a device's monitor is recorded: a fence agent knows success and failure only.

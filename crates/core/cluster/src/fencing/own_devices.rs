@@ -101,6 +101,10 @@ impl OwnDevices {
         self.executor.withdraw(operation, reason, host.agents)
     }
 
+    pub fn note_returns(&mut self, is_target_back: impl Fn(&FenceOrder) -> bool) {
+        self.executor.note_returns(is_target_back);
+    }
+
     pub fn begun(&self) -> impl Iterator<Item = &str> {
         self.executor.begun()
     }
