@@ -37,9 +37,11 @@ fn each_known_fault_still_fails_its_check() {
     assert_eq!(Vec::from_iter(files.keys()), Vec::from_iter(known.scenarios.keys()));
     let check = |(name, text): (&String, &String)| {
         let is_routine = known.scenarios[name] == Failure::REFUSAL;
-        let kind =
-            if is_routine { Failure::of_routine(text).unwrap().map(|it| it.kind()) } else { kind(text) };
-        known.check(name, kind.as_deref()).err()
+        let bug =
+            Sabotage::in_plans_or_status().find(|it| text.contains(&format!("# needs the bug: {it:?}\n")));
+        assert!(bug.is_none() || kind(text).is_none(), "{name} also fails without the bug");
+        let failure = if is_routine { Failure::of_routine(text) } else { Failure::of(text, bug) };
+        known.check(name, failure.unwrap().map(|it| it.kind()).as_deref()).err()
     };
     assert_eq!(files.iter().filter_map(check).collect::<Vec<_>>(), [""; 0]);
 }
