@@ -120,9 +120,11 @@ fn test_portable(root: &Path, arch: Arch, name: &str, report: &mut Report) {
 }
 
 /// `cargo xtask soak NAME...`: only these system tests. `live` stands for all but the lab's, and `vms` for those on virtual machines.
+/// `searches` runs the simulator's searches instead.
 pub fn named(root: &Path, names: &[&str]) -> Result<Report, String> {
     let all = system::list(root, "")?;
     let tests = match names {
+        ["searches"] => return with_system_tests(root, Vec::new(), &SEARCHES, Vec::new()),
         ["live"] => system_tests(root, |test| !test.starts_with("lab::"))?,
         ["vms"] => {
             all.into_iter().filter(|test| BESIDE_THE_GATE[..2].iter().any(|it| test.contains(it))).collect()
@@ -249,7 +251,9 @@ fn fingerprint(root: &Path, part: &str) -> Result<u64, String> {
     let (program, counts): (_, &dyn Fn(&&str) -> bool) = if part.contains("::") {
         (Some(program::built_with(root, "release")?), &|name| system::depends_on(root, part, name))
     } else if part.starts_with(SEARCH) {
-        (Some(program::example(root, "seeds")?), &|name| name.starts_with("crates/analysis/simulator/tests/"))
+        let input = if part.ends_with("stories") { "stories/" } else { "known-faults.txt" };
+        let input = format!("crates/analysis/simulator/tests/{input}");
+        (Some(program::example(root, "seeds")?), &move |name| name.starts_with(&input))
     } else {
         let is_only_code = ONLY_CODE.iter().any(|it| part.starts_with(it));
         (program::given(), &move |name| !(is_only_code && is_beside_the_code(name)))
