@@ -19,7 +19,7 @@ const MAX_PAUSE: u64 = 15_000;
 /// A smaller difference between two clocks, in milliseconds, may be the delay of messages.
 const MIN_SKEW: u64 = 500;
 
-/// So many common events are needed to compare two clocks.
+/// So many common events must agree on the difference between two clocks.
 const MIN_SAMPLES: usize = 3;
 
 pub(super) struct Entry<'e> {
@@ -110,7 +110,8 @@ impl<'e> Runs<'e> {
             entries.sort_by_key(|it| (it.time, it.event.sequence));
             entries.dedup_by(|one, other| one.event == other.event);
         }
-        let (excerpts, offsets) = (excerpts(&records), offsets(&records));
+        let excerpts = excerpts(&records);
+        let offsets = offsets(&records, &excerpts);
         let mut runs = Runs { of_node: BTreeMap::new(), starts: BTreeMap::new(), excerpts, offsets };
         for (node, mut entries) in records {
             for it in &mut entries {
@@ -250,13 +251,19 @@ fn complete(runs: &mut [Run<'_>], starts: &mut BTreeMap<u64, Start>) {
 }
 
 /// Compares each record with the longest, by the joins and plans that occur once in both.
-fn offsets<'e>(records: &BTreeMap<&'e str, Vec<Entry<'e>>>) -> BTreeMap<&'e str, i64> {
+fn offsets<'e>(
+    records: &BTreeMap<&'e str, Vec<Entry<'e>>>,
+    excerpts: &BTreeSet<&str>,
+) -> BTreeMap<&'e str, i64> {
+    let is_mark = |it: &&Entry<'e>| match it.data {
+        Data::Joined(_) | Data::Configured(_) => true,
+        // transition numbers repeat, and an excerpt has what its receiver missed: there, an equal text is another plan
+        Data::Planned(_) => !excerpts.contains(&*it.event.node),
+        _ => false,
+    };
     let marks = |entries: &[Entry<'e>]| {
         let mut times: BTreeMap<&'e str, Option<u64>> = BTreeMap::new();
-        for it in entries
-            .iter()
-            .filter(|it| matches!(it.data, Data::Joined(_) | Data::Planned(_) | Data::Configured(_)))
-        {
+        for it in entries.iter().filter(is_mark) {
             times.entry(&it.event.message).and_modify(|it| *it = None).or_insert(Some(it.time));
         }
         times
@@ -268,7 +275,33 @@ fn offsets<'e>(records: &BTreeMap<&'e str, Vec<Entry<'e>>>) -> BTreeMap<&'e str,
         };
         let mut all = Vec::from_iter(marks(entries).into_iter().filter_map(difference));
         all.sort_unstable();
-        all.get(all.len() / 2).copied().filter(|it| all.len() >= MIN_SAMPLES && it.unsigned_abs() >= MIN_SKEW)
+        let median = *all.get(all.len() / 2)?;
+        let agreeing = all.iter().filter(|it| it.abs_diff(median) <= SAME_TIME).count();
+        (agreeing >= MIN_SAMPLES && median.unsigned_abs() >= MIN_SKEW).then_some(median)
     };
     records.iter().filter_map(|(node, entries)| Some((*node, offset(entries)?))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plans_that_only_have_the_same_text_do_not_shift_a_clock() {
+        let is_shifted = |times: [u64; 3], is_excerpt: bool| {
+            let plan = |(number, time)| {
+                format!(
+                    "{number}000@node1 planned transition={number}\n{time}000@node2 planned transition={number}\n"
+                )
+            };
+            let mut events = api::events::from_text(&String::from_iter((1..).zip(times).map(plan)));
+            if is_excerpt {
+                events.iter_mut().find(|it| it.node == "node1").unwrap().kind = "daemon".to_owned();
+            }
+            !Runs::new(&events, &Context::default()).offsets.is_empty()
+        };
+        assert!(is_shifted([45, 46, 47], false));
+        assert!(!is_shifted([45, 46, 900], false));
+        assert!(!is_shifted([45, 46, 47], true));
+    }
 }
