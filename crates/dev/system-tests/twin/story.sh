@@ -173,6 +173,16 @@ in_monitor() {
   taken "$1" monitor "${@:2:$#-2}"
 }
 
+# monitored NAME NODE: returns when a recurring monitor has begun after the last action. `settle` alone is not enough: it can
+# return before one of Systole's additional probes, which the CIB does not call for.
+monitored() {
+  settle
+  await is_dc_idle
+  in_monitor "$1" "$2" true
+}
+
+is_dc_idle() { [[ $(snapshot) == '<snapshot idle="true">'* ]]; }
+
 # fail NAME CODE [NODE]: the next recurring monitor exits with this code. Returns when that monitor has begun.
 fail() { in_monitor "$1" "${3:-any}" "echo ocf-exit-reason:told to fail >&2; exit $2"; }
 
