@@ -12,7 +12,7 @@ use test_support::program::{self, cargo, succeed};
 use test_support::report::Report;
 
 use crate::dist::{Arch, portable};
-use crate::{console, soak, system, test};
+use crate::{console, release, soak, system, test};
 
 /// Environment variables that change what a test checks.
 const SELECTORS: [&str; 11] = [
@@ -72,18 +72,20 @@ pub fn run(root: &Path) -> Result<Report, String> {
     with_system_tests(root, parts, &SEARCHES, system_tests(root, |_| true)?)
 }
 
-/// The gate of a release, with some parts of its own.
-pub fn gate<'a>(root: &'a Path, own: Vec<Part<'a>>) -> Result<Report, String> {
-    // the system tests of the step `live` run below, on the packages
-    let mut parts = common_parts(root, &test::STEPS[..test::STEPS.len() - 1]);
-    parts.extend(own);
+/// The gate of a release.
+pub fn gate(root: &Path) -> Result<Report, String> {
+    let tests = system_tests(root, |name| !BESIDE_THE_GATE.iter().any(|it| name.contains(it)))?;
+    with_system_tests(root, gate_parts(root), &SEARCHES, tests)
+}
+
+/// Those that CI does not run come first, because they are the likeliest to fail.
+fn gate_parts(root: &Path) -> Vec<Part<'_>> {
+    program::build_for_tests();
+    let mut parts = Vec::from(release::parts(root));
+    // the system tests of the step `live` run separately, on the packages
+    parts.extend(common_parts(root, &test::STEPS[..test::STEPS.len() - 1]));
     parts.push(part("Corosync", |report| report.add(system::engines(root))));
-    with_system_tests(
-        root,
-        parts,
-        &SEARCHES,
-        system_tests(root, |name| !BESIDE_THE_GATE.iter().any(|it| name.contains(it)))?,
-    )
+    parts
 }
 
 fn common_parts<'a>(root: &'a Path, steps: &[&'static str]) -> Vec<Part<'a>> {
@@ -120,11 +122,12 @@ fn test_portable(root: &Path, arch: Arch, name: &str, report: &mut Report) {
 }
 
 /// `cargo xtask soak NAME...`: only these system tests. `live` stands for all but the lab's, and `vms` for those on virtual machines.
-/// `searches` runs the simulator's searches instead.
+/// `searches` runs the simulator's searches instead, and `checks` the rest of the gate.
 pub fn named(root: &Path, names: &[&str]) -> Result<Report, String> {
     let all = system::list(root, "")?;
     let tests = match names {
         ["searches"] => return with_system_tests(root, Vec::new(), &SEARCHES, Vec::new()),
+        ["checks"] => return with_system_tests(root, gate_parts(root), &[], Vec::new()),
         ["live"] => system_tests(root, |test| !test.starts_with("lab::"))?,
         ["vms"] => {
             all.into_iter().filter(|test| BESIDE_THE_GATE[..2].iter().any(|it| test.contains(it))).collect()
@@ -264,6 +267,7 @@ fn fingerprint(root: &Path, part: &str) -> Result<u64, String> {
     let mut hasher = DefaultHasher::new();
     for file in files {
         if let (Ok(content), Ok(metadata)) = (fs::read(&file), file.metadata()) {
+            let content = system::relevant_content(part, &file, content);
             (file, content, metadata.mode()).hash(&mut hasher);
         }
     }

@@ -48,6 +48,7 @@ cargo xtask COMMAND
                               a failure that the known faults do not list by its seed is an error
   soak NAME...                these system tests of 'test --full' (root); 'live' is all but the lab's, 'vms' those on VMs
   soak searches               the searches of 'test --full' for failing seeds
+  soak checks                 the parts of the release gate that are neither system tests nor searches (root)
   random [--nodes N] [--steps N] [--seed N] [--pacemaker] [FILE]
                               random faults on a packaged cluster, with its behaviour and its statements graded
                               against what really happened (root); 'random --help' says more

@@ -7,7 +7,7 @@ use std::process::Command;
 use test_support::program::{self, cargo, in_workspace, succeed};
 use test_support::report::Report;
 
-use crate::full::{self, part};
+use crate::full::{self, Part, part};
 use crate::tools;
 use crate::unit::cargo_test;
 
@@ -27,7 +27,7 @@ pub fn run(root: &Path) -> Result<bool, String> {
     if !git(root, &["status", "--porcelain"])?.is_empty() {
         return Err("there are uncommitted changes: commit them first".to_owned());
     }
-    let previous = previous_release(root)?;
+    previous_release(root)?;
     let sample = root.join(format!("crates/dev/test-data/state/{version}.tar.xz"));
     if !sample.exists() {
         println!("==== preparing {version}");
@@ -42,15 +42,7 @@ pub fn run(root: &Path) -> Result<bool, String> {
             std::os::unix::process::CommandExt::exec(&mut cargo(root, &["xtask", "release"]))
         ));
     }
-    let own = vec![
-        part("the previous release's commands", |report| {
-            report.record("commands", previous_commands(root, &previous))
-        }),
-        part("the oldest Rust", |report| oldest_rust(root, report)),
-        part("advisories", |report| advisories(root, report)),
-    ];
-    program::build_for_tests();
-    let is_good = full::gate(root, own)?.close(true);
+    let is_good = full::gate(root)?.close(true);
     if is_good {
         succeed(&mut cargo(root, &["xtask", "dist"]))?;
         git(root, &["tag", "--annotate", "--message", &format!("Systole {version}"), &tag])?;
@@ -59,6 +51,15 @@ pub fn run(root: &Path) -> Result<bool, String> {
         );
     }
     Ok(is_good)
+}
+
+/// The parts that only the gate has.
+pub fn parts(root: &Path) -> [Part<'_>; 3] {
+    [
+        part("the previous release's commands", |report| report.record("commands", previous_commands(root))),
+        part("the oldest Rust", |report| oldest_rust(root, report)),
+        part("advisories", |report| advisories(root, report)),
+    ]
 }
 
 /// Its commit, which must have the version of the changelog's second entry.
@@ -111,7 +112,8 @@ fn dated(changelog: &str, version: &str, date: &str) -> Result<String, String> {
 }
 
 /// Its golden cases, on the release build.
-fn previous_commands(root: &Path, previous: &str) -> Result<(), String> {
+fn previous_commands(root: &Path) -> Result<(), String> {
+    let previous = &previous_release(root)?;
     // that release may have its crates in other folders
     let folders = git(root, &["ls-tree", "-r", "-d", "--name-only", previous])?;
     let golden = folders.lines().find(|it| it.ends_with("/systole/tests/golden"));

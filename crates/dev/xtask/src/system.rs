@@ -23,6 +23,8 @@ const LANES: [&[(&str, &[&str])]; 3] = [
 pub const TWIN: &str = "twin::";
 const STORIES_AT_ONCE: &str = "--test-threads=8";
 
+const RANDOM_FAULTS: &str = "random/known-faults.list";
+
 /// The step `live`: the tests marked `[ci]`, or the one that `LIVE_ONLY` names.
 pub fn test(root: &Path, report: &mut Report) {
     if let Some(name) = std::env::var("LIVE_ONLY").ok().filter(|name| !name.is_empty()) {
@@ -100,7 +102,7 @@ pub fn depends_on(root: &Path, test: &str, file: &str) -> bool {
     const PRIVATE: [(&str, &str); 5] = [
         ("twin/", TWIN),
         ("src/twin/", TWIN),
-        ("random/known-faults.list", "random::"),
+        (RANDOM_FAULTS, "random::"),
         ("machines/first-outage/", "machines::first-outage"),
         ("machines/upgrade/", "machines::upgrade"),
     ];
@@ -126,9 +128,27 @@ pub fn depends_on(root: &Path, test: &str, file: &str) -> bool {
         || is_document && is_on_packages && (file.starts_with("docs/guides/") || types_pages())
 }
 
+/// What a test uses of a file: all of it, except the known faults of other random scripts.
+pub fn relevant_content(test: &str, file: &Path, content: Vec<u8>) -> Vec<u8> {
+    let Some(script) = test.strip_prefix("random::").filter(|_| file.ends_with(RANDOM_FAULTS)) else {
+        return content;
+    };
+    let is_own = |line: &&str| line.trim_start().split([' ', ':']).next() == Some(script);
+    String::from_utf8_lossy(&content).split_inclusive('\n').filter(is_own).collect::<String>().into_bytes()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_random_test_depends_only_on_its_own_known_faults() {
+        let list = b"# why\nshort 1: false-up\nshort-pacemaker 2: false-up\nshort: growth\n";
+        let used = |test, file| relevant_content(test, Path::new(file), list.to_vec());
+        assert_eq!(used("random::short", RANDOM_FAULTS), b"short 1: false-up\nshort: growth\n");
+        assert_eq!(used("random::short", "random/short.steps"), list);
+        assert_eq!(used("unit", RANDOM_FAULTS), list);
+    }
 
     #[test]
     fn a_system_test_depends_on_the_harness_its_script_and_its_pages() {
