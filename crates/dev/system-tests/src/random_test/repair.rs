@@ -132,6 +132,23 @@ impl Driver<'_> {
 
     /// Waits until all standbys stream and have a score. Returns those that do not stream.
     fn await_standbys(&mut self) -> io::Result<Vec<String>> {
+        let lagging = self.await_streaming()?;
+        if !lagging.is_empty() {
+            return Ok(lagging);
+        }
+        let scored = format!(
+            "crm_mon -1A | grep -cE 'master-db\\s*: (1001|1000|9[0-9]0)\\b' | grep -x {}",
+            self.nodes.len()
+        );
+        if self.wait(LAST_CHANCE, |driver| !driver.ask(&driver.dc, &scored).is_empty() || driver.pause())? {
+            return Ok(Vec::new());
+        }
+        // a standby that cannot replicate may have streamed for a moment
+        self.await_streaming()
+    }
+
+    /// Returns the standbys that do not stream in time.
+    fn await_streaming(&mut self) -> io::Result<Vec<String>> {
         let mut lagging = Vec::new();
         self.wait(CATCH_UP, |driver| {
             let (primary, streaming) =
@@ -140,13 +157,6 @@ impl Driver<'_> {
             lagging.retain(|node| !primary.contains(node) && streaming.lines().all(|it| it != node));
             lagging.is_empty() || driver.pause()
         })?;
-        let scored = format!(
-            "crm_mon -1A | grep -cE 'master-db\\s*: (1001|1000|9[0-9]0)\\b' | grep -x {}",
-            self.nodes.len()
-        );
-        if lagging.is_empty() {
-            self.wait(LAST_CHANCE, |driver| !driver.ask(&driver.dc, &scored).is_empty() || driver.pause())?;
-        }
         Ok(lagging)
     }
 
