@@ -78,7 +78,7 @@ pub fn gate(root: &Path) -> Result<Report, String> {
     with_system_tests(root, gate_parts(root), &SEARCHES, tests)
 }
 
-/// Those that CI does not run come first, because they are the likeliest to fail.
+/// Those that only a release has come first, because they are the likeliest to fail.
 fn gate_parts(root: &Path) -> Vec<Part<'_>> {
     program::build_for_tests();
     let mut parts = Vec::from(release::parts(root));
