@@ -201,6 +201,44 @@ fn a_daemon_that_ends_after_a_quick_reboot_is_not_a_lost_node() {
 }
 
 #[test]
+fn a_node_that_loses_one_member_as_it_gains_another_was_not_cut_off() {
+    let all = summary(
+        "1 start web node1
+        30557@node3 view members=node2+node3 came=node2 quorate=true
+        30560@node2 view members=node2 lost=node1 quorate=false
+        30560@node2 view members=node2+node3 came=node3 quorate=true
+        31000@node3 fence_done target=node1
+        34000@node3 start web node3",
+    );
+    assert!(matches!(&all[..], [only] if only.starts_with("node1 was lost")), "{all:?}");
+}
+
+#[test]
+fn an_excerpt_that_spans_an_upgrade_does_not_make_it_a_loss() {
+    let all = summary(
+        r#"22264@node2 view members=node1+node2 came=node1 quorate=true
+        22282 view members=node1+node2 came=node1+node2 quorate=true
+        22937 view members=node1 lost=node2 quorate=true ends={"node":"node2","how":"daemon"}
+        23180 view members=node1+node2 came=node2 quorate=true
+        23242 joined members=node1+node2 starts={"node":"node2","previous":"replaced","last_alive_ms":22760,"started_ms":23038}
+        35325@node2 start web node2"#,
+    );
+    assert_eq!(all, [""; 0]);
+}
+
+#[test]
+fn an_upgrade_during_the_silence_of_another_host_is_no_loss() {
+    let all = summary(
+        r#"12910@node3 view members=node1+node3 lost=node2 quorate=true ends={"node":"node2","how":"host","last_heard_ms":1775}
+        12910@node3 view members=node3 lost=node1 quorate=true ends={"node":"node1","how":"daemon"}
+        12910@node3 view members=node1+node3 came=node1 quorate=true
+        13004@node3 joined members=node1+node3 starts={"node":"node1","previous":"replaced","last_alive_ms":4230,"started_ms":4337}
+        13478@node3 fence_done target=node2"#,
+    );
+    assert!(matches!(&all[..], [only] if only.starts_with("node2 was lost")), "{all:?}");
+}
+
+#[test]
 fn the_loser_of_a_fence_race_does_not_blame_the_winner() {
     let journal = "1 start web node1
         1 start db node2

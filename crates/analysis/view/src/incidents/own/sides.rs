@@ -77,11 +77,13 @@ impl Runs<'_> {
                 Reverse((time, run.node.to_owned())),
             )
         };
+        // an excerpt that begins with the loss of a member continues a run
+        let may_be_new = run.has_start || view.lost.is_empty();
         let is_better = |other: &Run<'_>| {
             let views = other.views_in(time, time.saturating_add(MUTUAL));
             // a view that has this node is outdated, unless it means an earlier run
             let is_apart = |(at, it): &&(u64, View<'_>)| {
-                !it.members.contains(&run.node) || *at < run.from && !view.is_quorate
+                !it.members.contains(&run.node) || may_be_new && *at < run.from && !view.is_quorate
             };
             let is_disjoint = |it: &&(u64, View<'_>)| {
                 it.1.members.iter().all(|it| *it == run.node || !view.members.contains(it))
@@ -158,14 +160,21 @@ impl Runs<'_> {
         last(witness, time.saturating_sub(1), node).max(own.and_then(|it| last(it, earlier, witness.node)))
     }
 
+    /// Since when a silent member has delayed the views that `witness` gets at this time.
+    fn stalled_since(&self, witness: &Run<'_>, time: u64) -> u64 {
+        let from = time.saturating_sub(SAME_TIME);
+        let lost = witness.views_in(from, time).iter().filter(|it| it.0 >= from).flat_map(|it| &it.1.lost);
+        let heard = lost.filter(|it| has_vanished(it)).filter_map(|it| it.last_heard_ms).max();
+        silent_since(witness, time, None).or(heard.map(|it| self.corrected(witness.node, it))).unwrap_or(time)
+    }
+
     /// `None` if its own record shows that it left in order.
     fn loss(&self, witness: &Run<'_>, time: u64, end: &MemberEnd) -> Option<Loss> {
         // its next run may have begun before the others noticed
         let came = self.arrival(witness, time, &end.node);
         let later = &witness.views[witness.views.partition_point(|it| it.0 < time)..];
         let back = later.iter().find(|it| it.1.came.contains(&&*end.node)).map_or(u64::MAX, |it| it.0);
-        let earliest = came
-            .unwrap_or_else(|| silent_since(witness, time, None).unwrap_or(time).saturating_sub(SAME_TIME));
+        let earliest = came.unwrap_or_else(|| self.stalled_since(witness, time).saturating_sub(SAME_TIME));
         let mut starts =
             self.starts.get(&end.node).into_iter().flat_map(|it| it.range(earliest..)).map(|it| it.1);
         let start = starts
@@ -187,7 +196,9 @@ impl Runs<'_> {
         {
             return Some(Loss::CutOff);
         }
-        let last_sign = run.map(|it| it.until).max(start.and_then(|it| it.last_alive_ms));
+        // an excerpt can span a restart
+        let until = run.map(|it| it.until).filter(|until| start.is_none_or(|it| *until < it.started_ms));
+        let last_sign = until.max(start.and_then(|it| it.last_alive_ms));
         if last_sign > Some(time.saturating_add(SAME_TIME)) {
             return Some(Loss::Unknown);
         }
