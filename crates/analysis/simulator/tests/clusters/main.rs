@@ -42,6 +42,9 @@ use simulator::World;
 use simulator::demo;
 use simulator::scenario::world_after;
 
+#[global_allocator]
+static MEMORY: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn planner() -> Box<dyn Planner> {
     Box::new(SchedulerPlanner)
 }

@@ -101,13 +101,11 @@ fn in_parallel(hold: bool) {
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
 fn a_file_that_is_replaced() {
     in_parallel(false);
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
 fn a_file_that_the_caller_holds_open() {
     in_parallel(true);
 }
