@@ -1,7 +1,7 @@
 //! Explores a world: all of its states, or random runs where there are too many.
 
 use std::collections::VecDeque;
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::hash::{DefaultHasher, Hash, Hasher};
 
 use random::Random;
 use rustc_hash::FxHashSet;
@@ -23,6 +23,31 @@ pub enum Problem {
 /// A count, or the problem with the steps that lead to it.
 pub type Finding = Result<usize, (Problem, Vec<Step>)>;
 
+/// The standard hasher with a single write, which is much faster than one for each field.
+#[derive(Default)]
+struct BufferedHasher(Vec<u8>);
+
+impl BufferedHasher {
+    fn fingerprint(&mut self, state: &State) -> u64 {
+        self.0.clear();
+        state.hash(self);
+        self.finish()
+    }
+}
+
+impl Hasher for BufferedHasher {
+    #[inline]
+    fn write(&mut self, bytes: &[u8]) {
+        self.0.extend_from_slice(bytes);
+    }
+
+    fn finish(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        hasher.write(&self.0);
+        hasher.finish()
+    }
+}
+
 /// Breadth first, so the path to a problem is a shortest one. Returns the number of states, which are remembered by 64-bit
 /// fingerprints.
 pub fn exhaustive(setup: Setup) -> Finding {
@@ -32,7 +57,7 @@ pub fn exhaustive(setup: Setup) -> Finding {
 /// The same for the states that so many steps can reach.
 pub fn within_steps(setup: Setup, most: usize) -> Finding {
     let mut world = World::new(setup);
-    let (steps, hasher) = (world.steps(), BuildHasherDefault::<DefaultHasher>::default());
+    let (steps, mut hasher) = (world.steps(), BufferedHasher::default());
     let (mut queue, mut seen) = (VecDeque::from([(State::default(), 0, 0)]), FxHashSet::default());
     let mut came_by = vec![(0, steps[0])];
     while let Some((state, at, depth)) = queue.pop_front() {
@@ -50,7 +75,7 @@ pub fn within_steps(setup: Setup, most: usize) -> Finding {
         let is_needed =
             |step: &&Step| !matches!(step, Step::Round { members, .. } if members & state.hearing() != 0);
         for step in steps.iter().filter(|_| depth < most).filter(is_needed) {
-            let is_new = |next: &State| *next != state && seen.insert(hasher.hash_one(next));
+            let is_new = |next: &State| *next != state && seen.insert(hasher.fingerprint(next));
             if let Some(next) = world.next(&state, *step).filter(is_new) {
                 queue.push_back((next, came_by.len(), depth + 1));
                 came_by.push((at, *step));
