@@ -181,9 +181,13 @@ pub fn folder() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Builds the packages of a program into a folder.
+/// Puts the packages of a program into a folder.
 fn pack(binary: &Path, folder: &Path, with_rpm: bool) -> io::Result<()> {
     fs::create_dir_all(folder)?;
+    if let Some(built) = std::env::var_os(test_support::BUILT_PACKAGES).filter(|_| !with_rpm) {
+        return program::succeed(Command::new("cp").arg("-rT").arg(built).arg(folder))
+            .map_err(io::Error::other);
+    }
     let mut pack = program::cargo(&test_support::workspace_root(), &["xtask", "pack"]);
     program::succeed(pack.arg(binary).arg(folder).args(with_rpm.then_some("--rpm"))).map_err(io::Error::other)
 }

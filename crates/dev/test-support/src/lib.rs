@@ -29,6 +29,9 @@ pub const LIVE: &str = "SYSTOLE_LIVE";
 /// The reason with which they are ignored otherwise.
 pub const NOT_LIVE: &str = "needs SYSTOLE_LIVE=1 and root: it starts hosts and installs packages";
 
+/// An environment variable: a folder with the Debian packages of the tested program. Without it, each test builds its own.
+pub const BUILT_PACKAGES: &str = "SYSTOLE_TEST_PACKAGES";
+
 pub fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }

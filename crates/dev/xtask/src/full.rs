@@ -15,7 +15,8 @@ use crate::dist::{Arch, portable};
 use crate::{console, release, soak, system, test};
 
 /// Environment variables that change what a test checks.
-const SELECTORS: [&str; 11] = [
+const SELECTORS: [&str; 12] = [
+    test_support::BUILT_PACKAGES,
     "LIVE_ONLY",
     "ONLY",
     "SEED",

@@ -3,11 +3,12 @@
 use std::path::Path;
 use std::process::Stdio;
 
+use tempfile::TempDir;
 use test_support::report::Report;
-use test_support::{LIVE, packages, program};
+use test_support::{BUILT_PACKAGES, LIVE, packages, program};
 
-use crate::libtest;
 use crate::unit::cargo_test;
+use crate::{dist, libtest};
 
 /// The test programs with such tests.
 pub const PROGRAMS: [&str; 2] = ["system", "engines"];
@@ -15,8 +16,11 @@ pub const PROGRAMS: [&str; 2] = ["system", "engines"];
 /// Test programs with their filters. The lanes run side by side, since they mostly wait; the last takes whatever is left.
 const LANES: [&[(&str, &[&str])]; 3] = [
     &[("system", &["[ci] lab::"]), ("engines", &["on_corosync::"])],
-    &[("system", &["[ci] machines::"])],
-    &[("system", &["[ci] ", "--skip", "[ci] lab::", "--skip", "[ci] machines::", "--skip", TWIN])],
+    &[("system", &["[ci] hosts::"]), ("system", &["[ci] machines::"])],
+    &[(
+        "system",
+        &["[ci] ", "--skip=[ci] lab::", "--skip=[ci] hosts::", "--skip=[ci] machines::", "--skip", TWIN],
+    )],
 ];
 
 /// The twin stories. They run side by side, since they mostly wait, but not beside the lab with its short timeouts.
@@ -33,10 +37,15 @@ pub fn test(root: &Path, report: &mut Report) {
             Err(why) => report.fail(why, 1),
         };
     }
+    let built = match packages::ready(&[]).is_ok().then(|| build_packages(root)).transpose() {
+        Ok(built) => built,
+        Err(why) => return report.fail(format!("live: {why}"), 1),
+    };
+    let built = built.as_ref().map(TempDir::path);
     std::thread::scope(|scope| {
         let start = |lane: &'static [(&str, &[&str])]| {
             scope.spawn(move || {
-                lane.iter().map(|(tests, filter)| run(root, tests, filter, "dev")).collect::<Vec<_>>()
+                lane.iter().map(|(tests, filter)| run(root, tests, filter, "dev", built)).collect::<Vec<_>>()
             })
         };
         for lane in LANES.map(start) {
@@ -46,22 +55,28 @@ pub fn test(root: &Path, report: &mut Report) {
             }
         }
     });
-    report.add(run(root, "system", &[&format!("[ci] {TWIN}"), STORIES_AT_ONCE], "dev"));
+    report.add(run(root, "system", &[&format!("[ci] {TWIN}"), STORIES_AT_ONCE], "dev", built));
+}
+
+fn build_packages(root: &Path) -> Result<TempDir, String> {
+    let folder = tempfile::tempdir().map_err(|error| format!("a folder for the packages: {error}"))?;
+    dist::build(root, &program::built_with(root, "dev")?, folder.path(), false)?;
+    Ok(folder)
 }
 
 /// The Corosync tests of `messaging`.
 pub fn engines(root: &Path) -> Report {
-    run(root, "engines", &["on_corosync::"], "dev")
+    run(root, "engines", &["on_corosync::"], "dev", None)
 }
 
 /// Runs one system test, or all of [`TWIN`], on the program of this profile.
 pub fn one(root: &Path, name: &str, profile: &str) -> Report {
-    run(root, "system", &[name, if name == TWIN { STORIES_AT_ONCE } else { "--exact" }], profile)
+    run(root, "system", &[name, if name == TWIN { STORIES_AT_ONCE } else { "--exact" }], profile, None)
 }
 
-fn run(root: &Path, tests: &str, filter: &[&str], profile: &str) -> Report {
+fn run(root: &Path, tests: &str, filter: &[&str], profile: &str, built_packages: Option<&Path>) -> Report {
     let mut command = cargo_test(root, &["--test", tests, "--"]);
-    command.args(filter).env(LIVE, "1");
+    command.args(filter).env(LIVE, "1").envs(built_packages.map(|folder| (BUILT_PACKAGES, folder)));
     // otherwise the tests report themselves as ignored, and need no program
     if packages::ready(&[]).is_ok() {
         match program::built_with(root, profile) {
