@@ -50,6 +50,13 @@ pub fn cargo(root: &Path, arguments: &[&str]) -> Command {
     command
 }
 
+/// Like [`cargo`], with the lowest priority, so that tests beside it meet their timeouts.
+pub fn background_cargo(root: &Path, arguments: &[&str]) -> Command {
+    let mut command = in_workspace(root, "nice");
+    command.args(["-n", "19"]).arg(cargo(root, &[]).get_program()).args(arguments);
+    command
+}
+
 /// A command without the variables that cargo has set for this process's package. Build scripts watch some of them, so a
 /// nested cargo would rebuild what the user's has just built, and the other way round.
 pub fn in_workspace(root: &Path, program: impl AsRef<OsStr>) -> Command {

@@ -32,6 +32,7 @@ cargo xtask COMMAND
                               steps: tidy, fmt, lint, clippy, unit, seeds, demo, console, live
   test [--ci] --after LOG     the same without repeating 'cargo test', whose output is in LOG (see .ci/run)
   prepare                     install the Debian packages without which tests are skipped (root)
+  warm-up                     make the container images and clippy's results in advance, beside 'cargo test' (root)
   test --full [--ci]          also what is too slow for CI: release build, packages, all system tests and
                               console journeys, more seeds; resumes while the sources are unchanged
   release                     make the release that Cargo.toml names: samples, changelog, gate, packages, tag (root)
@@ -109,6 +110,7 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         ["check"] => test::check(root),
         ["test", options @ ..] => test::run(root, &test::Options::parse(options)?),
         ["prepare"] => done(unit::prepare()),
+        ["warm-up"] => done(test::warm_up(root)),
         ["release"] => report::exit(release::run(root)),
         ["tidy"] => test::run(root, &test::Options::parse(&["--only", "tidy"])?),
         ["golden"] => replace_with(&mut golden(root)),

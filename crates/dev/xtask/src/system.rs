@@ -5,6 +5,7 @@ use std::process::Stdio;
 
 use tempfile::TempDir;
 use test_support::report::Report;
+use test_support::trees::{self, Kind};
 use test_support::{BUILT_PACKAGES, LIVE, packages, program};
 
 use crate::unit::cargo_test;
@@ -28,6 +29,14 @@ pub const TWIN: &str = "twin::";
 const STORIES_AT_ONCE: &str = "--test-threads=8";
 
 const RANDOM_FAULTS: &str = "random/known-faults.list";
+
+/// Makes the container images of the step `live` in advance. A test makes any that it still lacks.
+pub fn make_images() -> Result<(), String> {
+    packages::ready(&[])?;
+    [Kind::Fresh, Kind::Database("postgresql"), Kind::Services]
+        .into_iter()
+        .try_for_each(|kind| trees::tree(kind).map(drop).map_err(|error| format!("image {kind:?}: {error}")))
+}
 
 /// The step `live`: the tests marked `[ci]`, or the one that `LIVE_ONLY` names.
 pub fn test(root: &Path, report: &mut Report) {

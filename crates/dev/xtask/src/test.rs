@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::Instant;
 
-use test_support::packages;
 use test_support::program::{self, cargo, succeed};
 use test_support::report::{self, Report};
 
@@ -73,8 +72,12 @@ pub fn check(root: &Path) -> ExitCode {
     report::exit(Ok(report.close(false)))
 }
 
-/// No processor stays idle: clippy and the searches run while tests wait. What fails in the installation of the browser is
-/// reported by the step that needs it.
+/// `cargo xtask warm-up`: work whose results the steps reuse. They repeat and report whatever fails here.
+pub fn warm_up(root: &Path) -> Result<(), String> {
+    system::make_images().and(succeed(&mut clippy(root)))
+}
+
+/// No processor stays idle: clippy, the searches and the long tests run while other tests wait.
 fn everything(root: &Path, log: Option<&Path>) -> Report {
     timeline::begin();
     let mut report = steps(root, &["tidy", "fmt"]);
@@ -84,13 +87,10 @@ fn everything(root: &Path, log: Option<&Path>) -> Report {
         let (unit, long) = unit::without_long(root, log);
         timeline::note("end of unit");
         report.add(unit);
-        let packages = scope.spawn(|| packages::ready(&["chromium"]).is_ok());
         let seeds = scope.spawn(|| steps(root, &["seeds"]));
-        // in the foreground, since they have the usual priority and would disturb the timed tests
-        report.add(long.run(root));
-        let _ = packages.join();
+        let long = scope.spawn(move || long.run(root, program::background_cargo));
         report.add(steps(root, &["lint", "demo", "console", "live"]));
-        for (name, step) in [("clippy", clippy), ("seeds", seeds)] {
+        for (name, step) in [("clippy", clippy), ("seeds", seeds), ("the run of the long tests", long)] {
             step.join()
                 .map(|it| report.add(it))
                 .unwrap_or_else(|_| report.fail(format!("{name} was aborted"), 1));
@@ -129,12 +129,10 @@ pub fn steps(root: &Path, steps: &[&str]) -> Report {
     report
 }
 
-/// With the lowest priority and a folder of its own, so that tests beside it keep their times and wait for no lock.
+/// With a folder of its own, so that tests beside it wait for no lock.
 fn clippy(root: &Path) -> Command {
     let words = "clippy --workspace --all-targets --target-dir target/clippy -- -D warnings";
-    let mut command = program::in_workspace(root, "nice");
-    command.args(["-n", "19"]).arg(cargo(root, &[]).get_program()).args(words.split(' '));
-    command
+    program::background_cargo(root, &Vec::from_iter(words.split(' ')))
 }
 
 /// The unattended demo, as a new user would run it.

@@ -30,6 +30,9 @@ const SLOW: &[&str] = &[
     "view/conformance",
 ];
 
+/// It always selects all crates: another selection has other features, and would be built again.
+const TEST: [&str; 3] = ["test", "--workspace", "--no-fail-fast"];
+
 /// How the reasons begin with which `cargo test` ignores the tests that this module runs.
 const NEEDS_ROOT: &str = "needs root";
 const TAKES_LONG: &str = "takes long";
@@ -44,11 +47,13 @@ impl Deferred {
         Deferred(skips.map(|(test, _)| test).collect())
     }
 
-    pub fn run(&self, root: &Path) -> Report {
+    /// `cargo` decides their priority.
+    pub fn run(&self, root: &Path, cargo: fn(&Path, &[&str]) -> Command) -> Report {
         let mut report = Report::default();
         for (program, name) in self.0.iter().map(|test| libtest::split(test)) {
-            let words = ["--test", program, "--", "--include-ignored", "--exact", name];
-            report.add(libtest::run(cargo_test(root, &words)));
+            let mut command = cargo(root, &TEST);
+            command.args(["--test", program, "--", "--include-ignored", "--exact", name]).env_remove(LIVE);
+            report.add(libtest::run(command));
         }
         report
     }
@@ -65,7 +70,7 @@ pub fn prepare() -> Result<(), String> {
 /// The step `unit`.
 pub fn all(root: &Path) -> Report {
     let (mut report, long) = without_long(root, None);
-    report.add(long.run(root));
+    report.add(long.run(root, cargo));
     report
 }
 
@@ -112,12 +117,11 @@ fn run(root: &Path, targets: &[&str]) -> Report {
 
 fn run_root_tests(root: &Path, report: &mut Report) {
     let tests = Deferred::take(report, NEEDS_ROOT);
-    report.add(tests.run(root));
+    report.add(tests.run(root, cargo));
 }
 
-/// It always selects all crates: another selection has other features, and would be built again.
 pub fn cargo_test(root: &Path, arguments: &[&str]) -> Command {
-    let mut command = cargo(root, &["test", "--workspace", "--no-fail-fast"]);
+    let mut command = cargo(root, &TEST);
     command.args(arguments).env_remove(LIVE);
     command
 }
