@@ -40,8 +40,8 @@ impl Past {
             return Err(format!("source {source} doesn't exist"));
         }
         let report = path.map(Report::open).transpose().map_err(|problem| problem.message)?;
-        if let Some(why) = report.as_ref().filter(|_| !Path::new(source).is_dir()).and_then(Report::why_empty)
-        {
+        let is_report = path.is_some_and(commands::past::report::is_report);
+        if let Some(why) = report.as_ref().filter(|_| !is_report).and_then(Report::why_empty) {
             return Err(why);
         }
         self.report = report;

@@ -62,3 +62,38 @@ fn a_reports_corosync_conf_gives_the_token_and_shows_a_leftover_node() {
     says(&doctor, 2, "[62] warning: old is a leftover");
     assert!(!doctor.out.contains("start old") && !doctor.out.contains("fence device for old"), "{doctor:#?}");
 }
+
+#[test]
+fn a_report_with_only_an_empty_log_has_no_incidents_and_says_that_it_has_no_record() {
+    for file in [
+        ": >pacemaker.log",
+        "echo hello >app.log.1",
+        "echo '-- No entries --' >journalctl_--no-pager",
+        "echo 'notice: no time' >messages",
+        "echo hello | gzip | head -c 12 >syslog.2.gz",
+        ": >ha-log.txt",
+        ": >node1.jsonl",
+        ": >cib.xml",
+        ": >pe-input.last",
+    ] {
+        let tools = Tools::new();
+        says(&run(&tools, &format!("mkdir -p r/n1 && (cd r/n1; {file}) && tar -czf r.tgz r")), 0, "");
+        says(&run(&tools, "systole incidents r"), 0, "The source has no record");
+        for source in ["r", "-x r.tgz", "- <r.tgz"] {
+            let answer = run(&tools, &format!("systole incidents --json {source}"));
+            for text in [r#""incidents": []"#, r#""from_ms": null"#, "what the cluster did: there is neither"]
+            {
+                says(&answer, 0, text);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_source_that_is_not_a_report_is_refused() {
+    let tools = Tools::new();
+    says(&run(&tools, "mkdir r; touch r/other empty.log; systole incidents r"), 66, "contains no CIB");
+    says(&run(&tools, "systole incidents empty.log"), 65, "contains no CIB");
+    // this command takes any folder or archive
+    says(&run(&tools, "tar -czf r.tgz r; systole crm history source r.tgz"), 0, "");
+}

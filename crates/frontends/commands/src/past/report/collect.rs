@@ -102,7 +102,10 @@ impl Collector {
         for path in entries(folder)? {
             self.count_file()?;
             let added = path.symlink_metadata().and_then(|it| match levels {
-                _ if it.is_file() => self.file(&path, Place::default()),
+                _ if it.is_file() => {
+                    self.part.has_record_name |= content::is_record_name(name(&path));
+                    self.file(&path, Place::default())
+                }
                 _ if !it.is_dir() => Ok(()),
                 0 => Err(io::Error::other(format!("it is more than {MAX_FOLDERS} folders deep"))),
                 _ => self.folder(&path, levels - 1),
@@ -223,6 +226,7 @@ impl Collector {
 
     fn member(&mut self, label: Label, content: &mut dyn Read, place: Place) -> io::Result<()> {
         self.count_file()?;
+        self.part.has_record_name |= content::is_record_name(&label.name);
         let path = label.path.clone();
         let added = self.add(label, content, place);
         self.tolerate(&path, added)

@@ -55,6 +55,14 @@ pub(super) fn sounds_like_log(name: &str) -> bool {
         || matches!(name.split(['.', '-']).next(), Some("messages" | "syslog")) && !name.contains("conf")
 }
 
+/// Whether a folder or archive with this file counts as a report, whatever the file contains. Scripts depend on the exit code
+/// that follows from these names, so the list may only grow.
+pub(super) fn is_record_name(name: &str) -> bool {
+    ["pe-", "cib", "journalctl", "messages", "syslog"].iter().any(|it| name.starts_with(it))
+        || [".jsonl", "-log.txt"].iter().any(|it| name.ends_with(it))
+        || name.contains(".log") && !name.ends_with(".info")
+}
+
 /// `is_named`: the user has named this file, and not a folder or archive that has it.
 pub(super) fn recognise(name: &str, head: &[u8], is_named: bool) -> Content {
     if crate::archive::is_tar(head) {

@@ -40,6 +40,8 @@ struct Part {
     others: usize,
     /// It has files that an earlier source has too.
     is_repeated: bool,
+    /// A file in it is named like a log, CIB or scheduler input. That file may be empty or unreadable.
+    has_record_name: bool,
 }
 
 impl Part {
@@ -117,9 +119,10 @@ impl Report {
         self.parts.iter().flat_map(|it| &it.files).filter(move |it| it.kind() == kind)
     }
 
-    /// Why it is of no use, if it has nothing of a cluster.
+    /// Why it is of no use, if it has nothing of a cluster, not even an empty log.
     pub fn why_empty(&self) -> Option<String> {
         if [Kind::Log, Kind::Events, Kind::Input, Kind::Cib].iter().any(|it| self.files(*it).next().is_some())
+            || self.parts.iter().any(|it| it.has_record_name)
         {
             return None;
         }
