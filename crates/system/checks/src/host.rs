@@ -395,18 +395,8 @@ impl Host {
                 format!("mkdir -p {}", shell_word(subject)),
             ));
         }
-        let mounts_at_boot = |line: &str| match Vec::from_iter(line.split_whitespace())[..] {
-            [source, target, _, options, ..] => {
-                !source.starts_with('#')
-                    && Path::new(target) == path
-                    && options.split(',').all(|it| it != "noauto")
-            }
-            _ => false,
-        };
-        if String::from_utf8_lossy(&config::read(Path::new("/etc/fstab"), MAX_BYTES).unwrap_or_default())
-            .lines()
-            .any(mounts_at_boot)
-        {
+        let fstab = config::read(Path::new("/etc/fstab"), MAX_BYTES).unwrap_or_default();
+        if platform::mounts::is_mounted_at_boot(&String::from_utf8_lossy(&fstab), path) {
             let text = format!("/etc/fstab also mounts {subject} at boot");
             found.issues.push(HostIssue::new(
                 "boot",

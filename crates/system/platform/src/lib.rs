@@ -3,6 +3,7 @@
 pub mod atomic_file;
 pub mod drop_in;
 mod mark;
+pub mod mounts;
 mod paths;
 pub mod process;
 pub mod program;

@@ -103,7 +103,7 @@ fn may_be_data(path: &Path) -> bool {
 pub(super) fn is_shared(mounts: &str, path: &Path) -> bool {
     let mounts = mounts.lines().filter_map(|line| {
         let mut fields = line.split(' ').skip(1);
-        Some((fields.next()?.replace("\\040", " "), fields.next()?))
+        Some((crate::mounts::unescape(fields.next()?), fields.next()?))
     });
     let innermost = mounts.filter(|it| path.starts_with(&it.0)).max_by_key(|it| it.0.len());
     innermost.is_some_and(|it| SHARED_FILE_SYSTEMS.contains(&it.1))
