@@ -107,3 +107,35 @@ fn only_the_start_of_a_plain_file_is_skipped() {
     };
     assert_eq!([end("log", 4), end("log", 8), end("log.gz", 4)], ["BZh9", "one BZh9", "one BZh9"]);
 }
+
+#[test]
+fn zeros_may_follow_each_compressed_stream() {
+    let plain = [header(Regular, "f", "", 1024), vec![b'x'; 1024], vec![0; 1024]].concat();
+    for compression in [Compression::Gzip, Compression::Bzip2, Compression::Xz, Compression::Other("zstd")] {
+        let [first, second] = [&plain[..700], &plain[700..]].map(|part| match compression {
+            Compression::Other(_) => {
+                ruzstd::encoding::compress_to_vec(part, ruzstd::encoding::CompressionLevel::Fastest)
+            }
+            _ => compression.pack(part).unwrap(),
+        });
+        for zeros in [0, 1, 4, 20_001].map(|length| vec![0; length]) {
+            let read =
+                |second: &[u8], end: &[u8]| files(&[&first[..], &zeros, second, &zeros, end].concat()[..]);
+            assert_eq!(read(&second, b"").unwrap()[Path::new("f")], [b'x'; 1024], "{compression:?}");
+            assert!(read(&second, b"garbage").is_err(), "{compression:?}");
+            assert!(read(&second[..second.len() / 2], b"").is_err(), "{compression:?}");
+            assert!(read(b"", b"").is_err(), "{compression:?}");
+        }
+    }
+}
+
+#[test]
+fn a_later_stream_does_not_hide_a_wrong_checksum() {
+    let good = Compression::Gzip.pack(b"text").unwrap();
+    let mut packed = good.repeat(2);
+    packed[good.len() - 8] ^= 1;
+    let mut input = decompressed(&packed[..]).unwrap();
+    for _ in 0..2 {
+        assert!(io::copy(&mut input, &mut io::sink()).is_err());
+    }
+}

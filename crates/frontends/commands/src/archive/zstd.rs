@@ -5,6 +5,8 @@ use std::io::{self, BufRead, Read};
 use ruzstd::decoding::errors::{FrameDecoderError, ReadFrameHeaderError};
 use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
 
+use crate::text_file::streams::skip_padding;
+
 pub(super) struct Frames<R> {
     input: R,
     decoder: FrameDecoder,
@@ -21,7 +23,7 @@ impl<R: BufRead> Read for Frames<R> {
         while self.decoder.can_collect() == 0 {
             let step = if !self.decoder.is_finished() {
                 self.decoder.decode_blocks(&mut self.input, BlockDecodingStrategy::UptoBlocks(1)).map(drop)
-            } else if self.input.fill_buf()?.is_empty() {
+            } else if !skip_padding(&mut self.input)? {
                 return Ok(0);
             } else {
                 self.decoder.init(&mut self.input)

@@ -1,7 +1,12 @@
 //! Compressed files, known by how they begin: names say little about saved and renamed files.
 
-use std::io::{self, Read, Write};
+use std::io::{self, BufRead, Read, Write};
 
+use bzip2::bufread::BzDecoder;
+use flate2::bufread::GzDecoder;
+use lzma_rust2::XzReader;
+
+use super::streams::Streams;
 use super::unusable;
 
 /// What is read and written.
@@ -48,11 +53,15 @@ impl Compression {
     }
 
     /// Decompresses `input` as it is read.
-    pub fn reader<'a>(self, input: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>> {
+    pub fn reader<'a>(self, input: impl BufRead + 'a) -> io::Result<Box<dyn Read + 'a>> {
         Ok(match self {
-            Compression::Bzip2 => Box::new(bzip2::read::MultiBzDecoder::new(input)),
-            Compression::Gzip => Box::new(flate2::read::MultiGzDecoder::new(input)),
-            Compression::Xz => Box::new(lzma_rust2::XzReader::new_mem_limit(input, true, XZ_MEMORY)),
+            Compression::Bzip2 => Box::new(Streams::new(input, BzDecoder::new, BzDecoder::into_inner)),
+            Compression::Gzip => Box::new(Streams::new(input, GzDecoder::new, GzDecoder::into_inner)),
+            Compression::Xz => Box::new(Streams::new(
+                input,
+                |it| XzReader::new_mem_limit(it, false, XZ_MEMORY),
+                XzReader::into_inner,
+            )),
             Compression::Other(name) => {
                 let known = "bzip2, gzip and xz are supported";
                 return Err(unusable(format!("it is compressed with {name}: unpack it first ({known})")));

@@ -3,6 +3,7 @@
 
 pub(crate) mod compression;
 mod encoding;
+pub(crate) mod streams;
 
 use std::io::{self, Read};
 use std::path::Path;
