@@ -15,7 +15,9 @@ use platform::users::Users;
 use tar::{Builder, EntryType, Header};
 
 use crate::text_file::compression::Compression;
-pub use read::{decompressed, decompressed_end, files, for_each_file, is_archive, is_tar, unpack};
+pub use read::{
+    MAX_SEARCHED, Member, decompressed, decompressed_end, files, for_each_file, is_archive, is_tar, unpack,
+};
 
 /// A `.tar.bz2` of files, given by name and content, that belong to root.
 pub fn bzip2_of(files: &[(&str, &[u8])]) -> io::Result<Vec<u8>> {

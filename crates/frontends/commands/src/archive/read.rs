@@ -15,6 +15,9 @@ use crate::text_file::compression::{Compression, LONGEST_MARK};
 const MAX_IN_MEMORY: u64 = 256 << 20;
 const MAX_ON_DISK: u64 = 16 << 30;
 
+/// The same for an archive that is only searched. `lastlog` has a record for each user id, so it can be 1.2 TiB of zeros.
+pub const MAX_SEARCHED: u64 = 2 << 40;
+
 /// Limit of one entry's headers, which are held in memory, in bytes.
 const MAX_HEADERS: u64 = 1 << 20;
 
@@ -23,10 +26,28 @@ const MAX_TRAILER: u64 = 256 << 20;
 
 const MAX_ENTRIES: usize = 500_000;
 
+/// Whether the holes of sparse files count towards a limit.
+#[derive(Clone, Copy, PartialEq)]
+enum Holes {
+    Counted,
+    Ignored,
+}
+
+/// A regular file in an archive.
+pub struct Member {
+    pub path: PathBuf,
+    /// In epoch seconds.
+    pub modified: Option<i64>,
+    /// In bytes, with its holes.
+    pub size: u64,
+    /// Reading it produces zeros that are not in the archive.
+    pub is_sparse: bool,
+}
+
 /// The regular files of an archive, by their paths.
 pub fn files(input: impl Read) -> io::Result<BTreeMap<PathBuf, Vec<u8>>> {
     let mut files = BTreeMap::new();
-    for_each(input, MAX_IN_MEMORY, |path, entry| {
+    for_each(input, MAX_IN_MEMORY, Holes::Counted, |path, entry| {
         if entry.header().entry_type().is_file() {
             let mut content = Vec::new();
             entry.read_to_end(&mut content)?;
@@ -37,14 +58,15 @@ pub fn files(input: impl Read) -> io::Result<BTreeMap<PathBuf, Vec<u8>>> {
     Ok(files)
 }
 
-/// Visits each regular file, with its path and its time in epoch seconds.
+/// Visits each regular file. A sparse file can have any size, so the caller must limit how much it reads.
 pub fn for_each_file(
     input: impl Read,
-    visit: &mut dyn FnMut(PathBuf, Option<i64>, &mut dyn Read) -> io::Result<()>,
+    visit: &mut dyn FnMut(Member, &mut dyn Read) -> io::Result<()>,
 ) -> io::Result<()> {
-    for_each(input, MAX_ON_DISK, |path, entry| match entry.header().entry_type() {
-        EntryType::Regular | EntryType::GNUSparse => {
-            visit(path, entry.header().mtime().ok().and_then(|it| it.try_into().ok()), entry)
+    for_each(input, MAX_SEARCHED, Holes::Ignored, |path, entry| match entry.header().entry_type() {
+        kind @ (EntryType::Regular | EntryType::GNUSparse) => {
+            let modified = entry.header().mtime().ok().and_then(|it| it.try_into().ok());
+            visit(Member { path, modified, size: entry.size(), is_sparse: kind.is_gnu_sparse() }, entry)
         }
         _ => Ok(()),
     })
@@ -57,7 +79,7 @@ pub fn for_each_file(
 /// The archive is damaged, exceeds a limit, or would write outside `folder`. Earlier entries remain extracted.
 pub fn unpack(input: impl Read, folder: &Path, strip: usize) -> io::Result<()> {
     let stripped = |path: PathBuf| path.iter().skip(strip).collect::<PathBuf>();
-    for_each(input, MAX_ON_DISK, |path, entry| {
+    for_each(input, MAX_ON_DISK, Holes::Counted, |path, entry| {
         let path = stripped(path);
         let Some(parent) = path.parent() else { return Ok(()) };
         fs::create_dir_all(below(folder, parent)?)?;
@@ -121,6 +143,7 @@ pub fn decompressed_end(mut file: fs::File, length: u64) -> io::Result<Box<dyn R
 fn for_each(
     input: impl Read,
     limit: u64,
+    holes: Holes,
     mut visit: impl FnMut(PathBuf, &mut Entry<'_, Metered<'_>>) -> io::Result<()>,
 ) -> io::Result<()> {
     let mut input = BufReader::new(input);
@@ -132,23 +155,40 @@ fn for_each(
     let mut total = 0_u64;
     for (index, entry) in archive.entries()?.enumerate() {
         let mut entry = entry.map_err(damaged)?;
-        // headers count, and so do the holes of sparse files
-        total = total.max(entry.raw_file_position()).saturating_add(entry.size());
+        let stored = stored_size(&mut entry).map_err(damaged)?;
+        let counted = if holes == Holes::Counted { entry.size() } else { stored };
+        // headers count too
+        total = total.max(entry.raw_file_position()).saturating_add(counted);
         if total > limit || index >= MAX_ENTRIES {
             return Err(invalid(format!(
                 "the archive exceeds the limit of {} MiB or {MAX_ENTRIES} entries",
                 limit >> 20
             )));
         }
-        allowed.set(entry.size());
+        allowed.set(stored);
         let path = relative(&entry.path()?)?;
         visit(path, &mut entry)?;
-        io::copy(&mut entry, &mut io::sink()).map_err(cut_short)?;
-        allowed.set(MAX_HEADERS);
+        if entry.size() == stored {
+            io::copy(&mut entry, &mut io::sink()).map_err(cut_short)?;
+        }
+        // the library skips the rest of a sparse file without producing its holes
+        allowed.set(allowed.get() + MAX_HEADERS);
     }
     allowed.set(MAX_TRAILER);
     // the compression's checksum follows the last entry
     io::copy(&mut archive.into_inner(), &mut io::sink()).map(drop).map_err(damaged)
+}
+
+/// The bytes that an entry's content takes in the archive.
+fn stored_size(entry: &mut Entry<'_, Metered<'_>>) -> io::Result<u64> {
+    if !entry.header().entry_type().is_gnu_sparse() {
+        return Ok(entry.size());
+    }
+    // the library would use that size, and the difference could be spent on a huge header
+    if entry.pax_extensions()?.into_iter().flatten().flatten().any(|it| it.key_bytes() == b"size") {
+        return Err(invalid("a sparse file has two sizes".to_owned()));
+    }
+    entry.header().entry_size()
 }
 
 /// Fails when more than the allowed number of bytes is read.

@@ -97,3 +97,43 @@ fn a_source_that_is_not_a_report_is_refused() {
     // this command takes any folder or archive
     says(&run(&tools, "tar -czf r.tgz r; systole crm history source r.tgz"), 0, "");
 }
+
+/// With a report in the folder `r`.
+fn with_report() -> Tools {
+    let tools = Tools::new();
+    tools.write("text", LOG);
+    let prepare = "mkdir r; mv text r; cibadmin --empty >new.xml && \
+        echo 'primitive web ocf:pacemaker:Dummy' >web && CIB_file=new.xml systole apply web --force && \
+        crm_simulate -x new.xml -S -q true -u a -O r/cib.xml";
+    says(&run(&tools, prepare), 0, "");
+    tools
+}
+
+#[test]
+fn huge_sparse_files_in_a_report_are_skipped() {
+    let tools = with_report();
+    // more data than the limit of a header follows the hole
+    let prepare = "truncate -s 1200G r/lastlog r/messages && seq 400000 >>r/lastlog && \
+        for format in gnu pax; do tar --format=$format -Sczf $format r/lastlog r/messages r/text r/cib.xml; done && \
+        tar -cf nested gnu";
+    says(&run(&tools, prepare), 0, "");
+    for source in ["r", "gnu", "pax", "nested"] {
+        says(&run(&tools, &format!("systole incidents {source}")), 0, "b was lost");
+        for command in ["why web", "status"] {
+            let answer = run(&tools, &format!("systole {command} -x {source}"));
+            assert!(answer.out.contains("web"), "{command} -x {source}: {answer:#?}");
+        }
+    }
+    says(&run(&tools, "systole incidents gnu"), 0, "r/messages: it exceeds the limit of 4 GiB");
+    says(&run(&tools, "gzip -d <gnu | head -c 1000000 >cut; systole incidents cut"), 65, "damaged");
+    let bomb = "truncate -s 3T zeros; tar -c zeros | head -c 10240 >bomb; systole incidents bomb";
+    says(&run(&tools, bomb), 65, "exceeds the limit");
+}
+
+#[test]
+#[ignore = "takes long: cargo xtask test runs it"]
+fn a_hole_that_was_archived_as_zeros_is_skipped() {
+    let script = "truncate -s 17G lastlog; \
+        { tar -c lastlog | head -c 512; dd if=/dev/zero bs=1M count=17K; tar -c r; } | systole incidents -";
+    says(&run(&with_report(), script), 0, "b was lost");
+}

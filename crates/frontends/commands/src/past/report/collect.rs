@@ -1,6 +1,5 @@
 //! Searches folders and archives. Of an archive or a pipe, only the files that will be read are kept.
 
-use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Cursor, ErrorKind, Read};
@@ -13,6 +12,7 @@ use super::content::{self, Content, HEAD, Kind};
 use super::file::{File, Label, MAX_LOG, Stored};
 use super::supportconfig::Sections;
 use super::text::Watched;
+use super::unpacked::{MAX_UNPACKED, Unpacked};
 use super::{Part, name};
 use crate::archive::{self, decompressed};
 use crate::progress::Progress;
@@ -25,7 +25,6 @@ const MAX_NESTING: usize = 5;
 
 /// Of one source, with all that is nested in it.
 const MAX_FILES: usize = 500_000;
-const MAX_UNPACKED: u64 = 16 << 30;
 
 /// Bytes that are looked at in a file that the user has named.
 const LONG_HEAD: u64 = 1 << 20;
@@ -40,6 +39,8 @@ struct Place {
     /// It can be opened again by its path.
     is_on_disk: bool,
     nesting: usize,
+    /// The size that its archive states, in bytes.
+    size: Option<u64>,
 }
 
 #[derive(Default)]
@@ -48,7 +49,7 @@ pub(super) struct Collector {
     has_several: bool,
     part: Part,
     count: usize,
-    unpacked: Rc<Cell<u64>>,
+    unpacked: Rc<Unpacked>,
     /// The error concerns the whole source, and not one of its files.
     is_aborted: bool,
     /// Devices and inodes.
@@ -128,8 +129,8 @@ impl Collector {
 
     /// A file that cannot be read does not spoil the others.
     fn tolerate(&mut self, path: &Path, result: io::Result<()>) -> io::Result<()> {
-        if self.unpacked.get() > MAX_UNPACKED {
-            return Err(self.exceeded(&format!("{} GiB when unpacked", MAX_UNPACKED >> 30)));
+        if let Some(limit) = self.unpacked.exceeded_limit() {
+            return Err(self.exceeded(&format!("{} GiB when unpacked", limit >> 30)));
         }
         match result {
             Err(error) if self.is_aborted => return Err(error),
@@ -198,20 +199,22 @@ impl Collector {
         let inside = Place { nesting: place.nesting + 1, ..Place::default() };
         let (unpacked, progress) = (self.unpacked.clone(), self.progress.clone());
         let input = Watched(decompressed(input)?, |piece: &[u8]| {
-            if unpacked.replace(unpacked.get() + piece.len() as u64) >> 22 < unpacked.get() >> 22 {
-                progress.show(&format!("Unpacking: {} MiB", unpacked.get() >> 20));
-            }
-            if unpacked.get() > MAX_UNPACKED { Err(ErrorKind::FileTooLarge.into()) } else { Ok(()) }
+            if is_tar { unpacked.count_tar(piece, &progress) } else { unpacked.count(piece, &progress) }
         });
         let result = match is_tar {
-            true => archive::for_each_file(input, &mut |member, modified, content| {
+            true => archive::for_each_file(input, &mut |member, content| {
                 // an archive is usually named after its top folder
-                let top = member.parent().and_then(|it| it.iter().next()?.to_str());
+                let top = member.path.parent().and_then(|it| it.iter().next()?.to_str());
                 let is_unique = place.is_named && !self.has_several
                     || top
                         .is_some_and(|it| it.len() > 16 && name(&label.path).starts_with(&format!("{it}.")));
-                let path = if is_unique { member } else { label.path.join(member) };
-                self.member(Label::new(path, modified), content, inside)
+                let path = if is_unique { member.path } else { label.path.join(member.path) };
+                // holes are not in the input, so they are counted as far as they are read
+                let mut content = Watched(content, |piece: &[u8]| {
+                    if member.is_sparse { unpacked.count(piece, &progress) } else { Ok(()) }
+                });
+                let place = Place { size: Some(member.size), ..inside };
+                self.member(Label::new(path, member.modified), &mut content, place)
             }),
             false => Sections::new(input).and_then(|mut sections| {
                 while let Some(name) = sections.advance()? {
@@ -233,12 +236,13 @@ impl Collector {
     }
 
     fn keep(&mut self, label: Label, kind: Kind, input: &mut dyn Read, place: Place) -> io::Result<()> {
+        if kind == Kind::Log && place.size.is_some_and(|it| it > MAX_LOG) {
+            return Err(log_too_long());
+        }
         let stored = if place.is_on_disk { None } else { Some(self.store(&mut input.take(MAX_LOG + 1))?) };
         let file = File::new(label, kind, stored);
         if kind == Kind::Log && file.raw()?.1 > MAX_LOG {
-            let why =
-                format!("it exceeds the limit of {} GiB for a log: give only a part of it", MAX_LOG >> 30);
-            return Err(io::Error::new(ErrorKind::InvalidData, why));
+            return Err(log_too_long());
         }
         self.part.files.push(file);
         Ok(())
@@ -255,7 +259,7 @@ impl Collector {
             if self.spooled > MAX_UNPACKED {
                 return Err(self.exceeded(&format!("{} GiB of temporary space", MAX_UNPACKED >> 30)));
             }
-            if self.unpacked.get() == 0 {
+            if self.unpacked.is_empty() {
                 self.progress.show(&format!("Receiving: {} MiB", (self.spooled - start) >> 20));
             }
             piece.clear();
@@ -269,6 +273,11 @@ impl Collector {
             "cannot write a temporary file: {error}. Set TMPDIR to a folder with free space"
         ))
     }
+}
+
+fn log_too_long() -> io::Error {
+    let why = format!("it exceeds the limit of {} GiB for a log: give only a part of it", MAX_LOG >> 30);
+    io::Error::new(ErrorKind::InvalidData, why)
 }
 
 /// A file without a name. `/tmp` is often in memory, which the services of a node need.

@@ -10,6 +10,7 @@ mod supportconfig;
 #[cfg(test)]
 mod tests;
 mod text;
+mod unpacked;
 
 use std::io;
 use std::path::{Path, PathBuf};
