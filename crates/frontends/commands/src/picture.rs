@@ -41,9 +41,7 @@ impl Picture {
         let host = live.as_ref().map(|status| status.node.clone());
         let (outlook, history) = Outlook::with_history(&document);
         let mut facts = facts(&Configuration::new(document.clone()), host);
-        if live.is_some() {
-            facts.state = "Pacemaker is running".to_owned();
-        }
+        facts.is_live = live.is_some();
         let in_seconds = |it: &api::Fencing| fence_event(it, it.at.saturating_mul(1000));
         let fencing = live.map(|status| status.fencing.iter().map(in_seconds).collect());
         let mut picture = Picture {

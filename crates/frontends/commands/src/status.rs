@@ -65,7 +65,7 @@ pub fn facts(configuration: &Configuration, host: Option<String>) -> Facts {
     };
     Facts {
         stack: option("cluster-infrastructure"),
-        state: String::new(),
+        is_live: false,
         version: option("dc-version"),
         updated: ctime(jiff::Timestamp::now().as_second()),
         host: host.unwrap_or_default(),

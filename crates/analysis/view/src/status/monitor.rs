@@ -17,8 +17,8 @@ use scheduler::model::{Model, ResourceId};
 pub struct Facts {
     /// Value of `cluster-infrastructure`.
     pub stack: String,
-    /// State of the daemon, if this is a live cluster.
-    pub state: String,
+    /// Whether the status is from a running daemon.
+    pub is_live: bool,
     /// The DC's version.
     pub version: String,
     /// Local time, already in words.
@@ -295,7 +295,7 @@ pub fn summary(status: &Status, facts: &Facts, sections: &Sections) -> String {
 
 fn summary_items(status: &Status, facts: &Facts, sections: &Sections, items: &mut Items) {
     let or_unknown = |text: &str| if text.is_empty() { "unknown".to_owned() } else { text.to_owned() };
-    let state = if facts.state.is_empty() { String::new() } else { format!(" ({})", facts.state) };
+    let state = if facts.is_live { " (Pacemaker is running)" } else { "" };
     if sections.stack {
         labelled(items, "Stack: ", &format!("{}{state}", or_unknown(&facts.stack)));
     }

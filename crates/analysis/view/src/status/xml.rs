@@ -207,7 +207,7 @@ impl Writer<'_> {
         if sections.stack {
             let stack = filled(&facts.stack).unwrap_or_else(|| "unknown".to_owned());
             let stack = self.element(summary, "stack", &[("type", &stack)]);
-            self.set(stack, "pacemakerd-state", filled(&facts.state).as_deref());
+            self.set(stack, "pacemakerd-state", facts.is_live.then_some("running"));
         }
         if sections.dc {
             self.current_dc(summary, status, facts);

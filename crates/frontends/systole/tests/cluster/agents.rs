@@ -291,6 +291,8 @@ fn rule_4_14_2_patterns_that_agents_look_for_in_the_status() {
         1
     );
     assert_eq!(lines(&["<node name=\"node1\"", " online=\"true\"", " standby=\"false\""]), 1);
+    assert_eq!(lines(&["<stack ", " pacemakerd-state=\"running\""]), 1, "{promoted}");
+    assert!(host.run("crm_mon -1").out.contains(" (Pacemaker is running)\n"));
     let options = host.run("crm_mon --output-as=xml --exclude=all --include=options").out;
     let summary: Vec<&str> = options.lines().map(str::trim).filter(|line| line.starts_with("<c")).collect();
     assert!(summary.len() == 1 && summary[0].starts_with("<cluster_options "), "{options}");
