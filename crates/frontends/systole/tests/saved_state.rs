@@ -198,23 +198,7 @@ test_data::needs_shared!(
     "needs ../shared: saved state of release 0.4.0",
     #[test]
     fn release_0_4_0_opens_with_incidents_a_roll_and_accepted_findings() {
-        with_sample("a9bda2c3", |cluster, expected| {
-            let saved = |name: &str| fs::read_to_string(expected.join(name)).unwrap();
-            assert_eq!(lasting_lines(&cluster.run("pcs config")), lasting_lines(&saved("pcs-config.txt")));
-            check_incidents(&cluster.run("incidents --all --json"), &saved("incidents.json"));
-            assert_eq!(object(&answer(cluster, "roll --watch --json")), object(&saved("roll.json")));
-            let failed_start = "Picky on node2: the last start of Picky failed";
-            three_nodes::wait(failed_start, || answer(cluster, "verify --passive").contains(failed_start));
-            check_agents_changes_and_a_large_undo(cluster, expected);
-
-            let is_reported = || {
-                let all = json(&answer(cluster, "doctor --json"));
-                all.iter().any(|it| it["number"] == 36 && it.to_string().contains("Legacy"))
-            };
-            assert!(!is_reported());
-            cluster.run("cibadmin --delete --xpath //nvpair[@name='accepted-findings'][@value='36']");
-            assert!(is_reported());
-        });
+        with_sample("a9bda2c3", check_incidents_a_roll_and_accepted_findings);
     }
 );
 
@@ -222,20 +206,78 @@ test_data::needs_shared!(
     "needs ../shared: saved state of release 0.4.0",
     #[test]
     fn the_checkpoints_of_release_0_4_0_are_taken_over_in_the_same_boot() {
-        let sample = shared_sample("a9bda2c3");
-        let state = sample.path().join("crashed");
-        let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap();
-        for number in 1..=3 {
-            let path = state.join(format!("node{number}/running/checkpoint"));
-            let text = fs::read_to_string(&path).unwrap();
-            fs::write(path, text.replacen("00000000-0000-0000-0000-000000000000", boot.trim(), 1)).unwrap();
-        }
-        let cluster = Cluster::start(&state);
-        three_nodes::wait("the fail count", || {
-            answer(&cluster, "crm_failcount --query --resource Broken --node node2").contains("value=1\n")
+        check_checkpoints("a9bda2c3");
+    }
+);
+
+test_data::needs_shared!(
+    "needs ../shared: saved state of release 0.5.0",
+    #[test]
+    fn release_0_5_0_opens_with_a_service_check_and_the_events_of_all_nodes() {
+        with_sample("e9e05a9b", |cluster, expected| {
+            let services = json(&cluster.run("service list --json"));
+            let shop = services.iter().find(|it| it["name"] == "Shop").unwrap();
+            assert_eq!(shop["check"], "http://localhost:8080/health?full=1");
+            check_cluster_events(cluster, expected);
+            check_incidents_a_roll_and_accepted_findings(cluster, expected);
         });
     }
 );
+
+test_data::needs_shared!(
+    "needs ../shared: saved state of release 0.5.0",
+    #[test]
+    fn the_checkpoints_of_release_0_5_0_are_taken_over_in_the_same_boot() {
+        check_checkpoints("e9e05a9b");
+    }
+);
+
+/// No event is lost, and the new daemon knows how the previous one ended.
+fn check_cluster_events(cluster: &Cluster, expected: &Path) {
+    let events = |text: &str| object(text)["events"].as_array().unwrap().clone();
+    let now = events(&Client::connect(cluster.socket(1)).unwrap().get_text("/events/cluster", &[]).unwrap());
+    for event in events(&fs::read_to_string(expected.join("api-events-cluster.json")).unwrap()) {
+        assert!(now.contains(&event), "{event}");
+    }
+    let started = now
+        .iter()
+        .rfind(|it| it["node"] == "node1" && it["kind"] == "daemon" && it["fields"]["what"] == "started");
+    let has_crashed = cluster.socket(1).starts_with(expected.with_file_name("crashed"));
+    assert_eq!(started.unwrap()["fields"]["previous"], if has_crashed { "abrupt" } else { "left" });
+}
+
+fn check_incidents_a_roll_and_accepted_findings(cluster: &Cluster, expected: &Path) {
+    let saved = |name: &str| fs::read_to_string(expected.join(name)).unwrap();
+    assert_eq!(lasting_lines(&cluster.run("pcs config")), lasting_lines(&saved("pcs-config.txt")));
+    check_incidents(&cluster.run("incidents --all --json"), &saved("incidents.json"));
+    assert_eq!(object(&answer(cluster, "roll --watch --json")), object(&saved("roll.json")));
+    let failed_start = "Picky on node2: the last start of Picky failed";
+    three_nodes::wait(failed_start, || answer(cluster, "verify --passive").contains(failed_start));
+    check_agents_changes_and_a_large_undo(cluster, expected);
+
+    let is_reported = || {
+        let all = json(&answer(cluster, "doctor --json"));
+        all.iter().any(|it| it["number"] == 36 && it.to_string().contains("Legacy"))
+    };
+    assert!(!is_reported());
+    cluster.run("cibadmin --delete --xpath //nvpair[@name='accepted-findings'][@value='36']");
+    assert!(is_reported());
+}
+
+fn check_checkpoints(name: &str) {
+    let sample = shared_sample(name);
+    let state = sample.path().join("crashed");
+    let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap();
+    for number in 1..=3 {
+        let path = state.join(format!("node{number}/running/checkpoint"));
+        let text = fs::read_to_string(&path).unwrap();
+        fs::write(path, text.replacen("00000000-0000-0000-0000-000000000000", boot.trim(), 1)).unwrap();
+    }
+    let cluster = Cluster::start(&state);
+    three_nodes::wait("the fail count", || {
+        answer(&cluster, "crm_failcount --query --resource Broken --node node2").contains("value=1\n")
+    });
+}
 
 fn check_agents_changes_and_a_large_undo(cluster: &Cluster, expected: &Path) {
     let saved = |name: &str| fs::read_to_string(expected.join(name)).unwrap();
