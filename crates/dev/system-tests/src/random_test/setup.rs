@@ -34,6 +34,7 @@ fn script(manager: Manager, nodes: usize) -> io::Result<Script> {
     for (old, new) in [
         ("node2,node3$", format!("{}$", names[1..].join(","))),
         ("node1 node2 node3", names.join(" ")),
+        (r#""node1", "node2", "node3""#, format!(r#""{}""#, names.join(r#"", ""#))),
         ("pcmk_host_map=\"node1:1;node2:2;node3:3\"", format!("pcmk_host_list={}", names.join(","))),
         (" --start ", format!(" totem token={TOKEN} --start ")),
         // the hosts' disks are in memory
