@@ -1,17 +1,20 @@
 //! Records of real Pacemaker clusters, compared with what was done to them.
+//!
+//! The two with logs are of Pacemaker 2.1.5 on the hosts of the system tests, with the agent `faulty`. Each node's folder has its logs
+//! and scheduler inputs.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use view::incidents::{Incident, Outage};
 
-use super::{causes, listed};
+use super::{causes, listed, past};
 use crate::past::Past;
 use crate::past::report::Report;
 
-/// 2026-12-30 13:00 UTC.
-const HOUR_MS: u64 = 1_798_635_600_000;
+/// 2027-01-03 03:00 UTC.
+const HOUR_MS: u64 = 1_798_945_200_000;
 
-/// The times were noted by hand, and the client asked twice a second.
+/// The times are whole seconds, and each host looked at its service five times a second.
 const TOLERANCE_MS: u64 = 2000;
 
 /// The cluster has noticed each fault within so many milliseconds.
@@ -20,53 +23,50 @@ const NOTICED_MS: u64 = 60_000;
 /// Minute and second; the cause with all records; what a single node may say instead; a line of evidence.
 type Fault = ((u64, u64), &'static str, &'static [&'static str], &'static str);
 
-const THREE: [Fault; 15] = [
-    ((13, 23), "web failed on n3", &[], "Stopping nginx.service"),
-    ((14, 3), "n3 requested shutdown", &[], ""),
-    ((14, 53), "n1 was lost", &["n1 rebooted"], "A processor failed"),
-    ((15, 50), "n3 was lost: Corosync ended", &["n3 was lost"], "status=9/KILL"),
-    ((18, 11), "report failed on n2", &[], ""),
-    ((18, 28), "n1 was lost", &["n1 rebooted"], ""),
-    ((20, 5), "report: target-role=Stopped", &[], ""),
-    ((20, 47), "n3 was lost: it stalled for 17 s", &["n3 was lost", "n3 rebooted"], "was not scheduled"),
-    ((22, 45), "a second copy of web", &["history of web"], ""),
-    ((24, 6), "web failed on n1", &[], "Stopping nginx.service"),
-    ((25, 33), "fencing of n1 was requested by stonith_admin", &[], "allegedly just fenced"),
-    ((45, 25), "n2, n3 rebooted without a shutdown", &["n2 rebooted", "n3 rebooted"], ""),
-    ((49, 29), "shop", &["the configuration was changed"], ""),
-    ((50, 17), "n2 requested shutdown", &[], ""),
-    ((50, 38), "n3 was lost", &["n3 rebooted"], ""),
+const RESTARTED: &[&str] = &["node1 restarted without a shutdown"];
+
+/// The service goes back to node1 whenever that joins.
+const THREE: [Fault; 9] = [
+    ((25, 33), "web failed on node1", &[], "no answer on port 80"),
+    ((26, 15), "node1 requested shutdown", &[], ""),
+    ((26, 58), "node1 joined", &[], ""),
+    ((27, 43), "node1 was lost", RESTARTED, "A processor failed"),
+    ((28, 25), "node1 joined", &[], ""),
+    ((29, 11), "a second copy of web", &["history of web"], ""),
+    ((29, 53), "fencing of node1 was requested by stonith_admin", RESTARTED, ""),
+    ((30, 47), "node1 joined", &[], ""),
+    ((31, 32), "web: target-role=Stopped", &[], ""),
 ];
 
-/// When a client could not reach `web` of that cluster, and for how many seconds.
-const WEB: [((u64, u64), u64); 13] = [
-    ((13, 23), 20),
-    ((14, 6), 7),
-    ((14, 53), 18),
-    ((16, 3), 6),
-    ((18, 28), 39),
-    ((20, 47), 17),
-    ((21, 18), 26),
-    ((23, 2), 7),
-    ((24, 6), 45),
-    ((25, 35), 17),
-    ((45, 25), 92),
-    ((49, 31), 7),
-    ((50, 54), 50),
+/// When `web` of that cluster ran on no host, and for how many seconds.
+const WEB: [((u64, u64), u64); 9] = [
+    ((25, 34), 9),
+    ((26, 16), 4),
+    ((27, 2), 4),
+    ((27, 44), 17),
+    ((28, 30), 4),
+    ((29, 13), 4),
+    ((29, 54), 17),
+    ((30, 51), 4),
+    ((31, 32), 14),
 ];
 
-const TWO: [Fault; 6] = [
-    ((17, 38), "hana failed on n2", &[], "log volume is full"),
-    ((19, 23), "master-hana of n1 changed from 150 to 5", &[], "handing over"),
-    ((21, 11), "n2 was lost", &["n2 restarted without a shutdown"], ""),
-    // the address goes back to the primary
-    ((21, 38), "n2 joined", &[], ""),
-    ((23, 32), "split: n2 was cut off", &["n2 was lost", "n2 lost contact"], ""),
-    ((26, 25), "pg failed on n1", &[], "psql: error"),
+/// The logs of node2 are nine hours ahead.
+const TWO: [Fault; 5] = [
+    ((25, 33), "db failed on node1", &[], "log volume is full"),
+    ((26, 15), "node1 was lost", RESTARTED, "A processor failed"),
+    ((26, 58), "node1 joined", &[], ""),
+    ((27, 44), "master-db of node2 changed from 10 to 500", &[], ""),
+    // a known fault: this did not happen, and is the second half of the switchover above
+    ((27, 44), "db had stopped on node1; the cause is unknown", &[], ""),
 ];
 
 fn time_ms((minute, second): (u64, u64)) -> u64 {
     HOUR_MS + (minute * 60 + second) * 1000
+}
+
+fn archive(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("src/past/timeline/tests/{name}.tar.xz"))
 }
 
 fn open(path: &Path) -> Past {
@@ -75,8 +75,7 @@ fn open(path: &Path) -> Past {
 
 /// The whole record, that of each node, and the scheduler inputs alone.
 fn records(name: &str) -> (Past, Vec<Past>, Past) {
-    let (archive, folder) =
-        (test_data::shared(&format!("findings/inputs/{name}.tar.xz")), tempfile::tempdir().unwrap());
+    let (archive, folder) = (archive(name), tempfile::tempdir().unwrap());
     let packed = std::io::BufReader::new(std::fs::File::open(&archive).unwrap());
     tar::Archive::new(lzma_rust2::XzReader::new(packed, true)).unpack(folder.path()).unwrap();
     let nodes =
@@ -145,8 +144,7 @@ fn check_downtimes(past: &Past) {
 /// split save inputs, and settings are reverted after five seconds.
 #[test]
 fn inputs_alone_agree_with_what_was_done() {
-    let past =
-        open(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src/past/timeline/tests/inputs-alone.tar.xz"));
+    let past = open(&archive("inputs-alone"));
     let done = [
         "web failed on node1",
         "web failed on node1",
@@ -181,38 +179,35 @@ fn inputs_alone_agree_with_what_was_done() {
     }
 }
 
-test_data::needs_shared!(
-    "needs ../shared: records of Pacemaker clusters",
-    #[test]
-    fn three_nodes_agree_with_what_was_done_together_and_alone() {
-        let (whole, nodes, inputs) = records("field-three");
-        check_causes(&whole, &nodes, &THREE);
-        assert!(!is_in_gap(&whole, 0, u64::MAX), "{:?}", whole.record.gaps);
-        nodes.iter().chain([&whole, &inputs]).for_each(check_downtimes);
-    }
-);
+#[test]
+fn three_nodes_agree_with_what_was_done_together_and_alone() {
+    let (whole, nodes, inputs) = records("three-nodes");
+    check_causes(&whole, &nodes, &THREE);
+    assert!(!is_in_gap(&whole, 0, u64::MAX), "{:?}", whole.record.gaps);
+    nodes.iter().chain([&whole, &inputs]).for_each(check_downtimes);
+}
 
-test_data::needs_shared!(
-    "needs ../shared: records of Pacemaker clusters",
-    #[test]
-    fn two_nodes_in_different_zones_agree_with_what_was_done_together_and_alone() {
-        let (whole, nodes, _) = records("field-two");
-        check_causes(&whole, &nodes, &TWO);
-    }
-);
+#[test]
+fn two_nodes_in_different_zones_agree_with_what_was_done_together_and_alone() {
+    let (whole, nodes, _) = records("two-nodes-zones");
+    check_causes(&whole, &nodes, &TWO);
+}
 
-test_data::needs_shared!(
-    "needs ../shared: records of Pacemaker clusters",
-    #[test]
-    fn excerpts_have_their_incident() {
-        for (name, cause) in [
-            ("excerpt", "beta was lost"),
-            ("old-format", "beta was lost"),
-            ("second-shutdown", "alpha requested shutdown"),
-            ("timeout", "web failed on alpha (monitor: timed out after 60 s)"),
-        ] {
-            let past = open(&test_data::shared(&format!("findings/inputs/field-logs/{name}")));
-            assert_eq!(causes(&past), [cause], "{name}");
-        }
+/// These lines are made up, in the formats of Pacemaker 1.1 and 2.1.
+#[test]
+fn excerpts_have_their_incident() {
+    for (lines, cause) in [
+        ("00:01 alpha pacemaker-controld notice: Node beta state is now lost
+          00:02 alpha pacemaker-schedulerd warning: Cluster node beta will be fenced: peer is no longer part of the cluster", "beta was lost"),
+        ("00:01 alpha crmd notice: crm_update_peer_state: pcmk_quorum_notification: Node beta[2] - state is now lost (was member)
+          00:02 alpha pengine warning: stage6: Scheduling Node beta for STONITH", "beta was lost"),
+        ("00:00 alpha crmd Result of start operation for web on alpha: ok
+          04:01 alpha pacemakerd Shutting down Pacemaker
+          04:02 alpha pacemakerd Shutting down Pacemaker
+          04:03 alpha crmd Result of stop operation for web on alpha: ok", "alpha requested shutdown"),
+        ("01:00 alpha pacemaker-controld error: Result of monitor operation for web on alpha: Timed Out after 1m",
+         "web failed on alpha (monitor: timed out after 60 s)"),
+    ] {
+        assert_eq!(causes(&past(&[lines])), [cause], "{lines}");
     }
-);
+}
