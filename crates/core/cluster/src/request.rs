@@ -220,7 +220,8 @@ impl Request {
             Request::Shutdown { now: false } => "shutdown of this node".to_owned(),
             Request::Checks(CheckRequest::Order { action, subjects }) => {
                 let what = match action {
-                    Action::Passive | Action::Service => return None,
+                    Action::Passive => return None,
+                    Action::Service => "a trial of a service check",
                     Action::Agents => "verification",
                     Action::Clear => "clearing of the past findings",
                     Action::Alerts => "a test of the alert",

@@ -1,7 +1,7 @@
 //! Who may do what: what each request takes, and of which parts of the CIB each event tells.
 //!
-//! This is the only place that says so. Who is no member of the group that may use the cluster's tools does not get
-//! as far as a request.
+//! `requests::reserved` adds two rules that depend on the cluster's state. A user outside the group that may use the cluster's tools
+//! does not get as far as a request.
 
 use std::fmt;
 

@@ -28,6 +28,7 @@ const PURE: [(&str, &[&str]); 16] = [
         &[
             "xml",
             "cib",
+            "change",
             "cluster-types",
             "transition",
             "scheduler",

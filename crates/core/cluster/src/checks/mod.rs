@@ -19,6 +19,9 @@ use crate::{
 };
 pub use messages::*;
 
+/// Begins the name of the private attribute of a node where a start has failed its service check.
+pub const FAILED_CHECK_PREFIX: &str = "systole-check-failed-";
+
 /// So many orders, and so many second copies, are kept for checkers that are busy.
 const KEPT: usize = 32;
 

@@ -4,6 +4,7 @@
 //! prepares it for all members, and concludes it when it comes back.
 
 mod guards;
+mod reserved;
 
 use cib::mask::{is_masked, stands_for};
 use serde::{Deserialize, Serialize};
@@ -46,7 +47,9 @@ impl Requests {
         if waiting >= most {
             let text = "too many requests are pending: try again in a moment".to_owned();
             cx.reply(id, refused(RefusalCode::Busy, text));
-        } else if let Err(refusal) = crate::store::limits::check_names(&request) {
+        } else if let Err(refusal) =
+            crate::store::limits::check_names(&request).and_then(|()| reserved::permit(client, &request, cx))
+        {
             cx.reply(id, Reply::Refused(refusal));
         } else if request.is_for_all() {
             // rights count where it is carried out

@@ -68,6 +68,12 @@ impl Rights {
         innermost.map(|node| modes.of(node)).min().unwrap_or(Mode::Denied)
     }
 
+    /// What the user may do with one element of a CIB.
+    #[must_use]
+    pub fn mode(&self, document: &Document, element: xml::NodeId) -> Mode {
+        self.permissions.modes(document).of(element)
+    }
+
     /// Whether any of the user's roles allows a change.
     #[must_use]
     pub fn writes_some(&self) -> bool {

@@ -18,7 +18,7 @@ const REST: u32 = 20;
 /// The private attribute of each node where a start has failed the check, which has passed nowhere since. Unlike a fail count, it
 /// does not expire.
 fn attempt(resource: &str) -> String {
-    format!("systole-check-failed-{}", cib::base_name(resource))
+    format!("{}{}", cluster::checks::FAILED_CHECK_PREFIX, cib::base_name(resource))
 }
 
 impl Cluster {

@@ -169,13 +169,17 @@ impl Replica {
             Right::Write(parts) => parts,
             Right::Member | Right::Cib | Right::Root => return Ok(()),
         };
-        let rights = self.restriction(client).and_then(|user| Rights::of(self.shown().document(), &user));
-        let Some(rights) = rights else { return Ok(()) };
+        let Some(rights) = self.rights(client) else { return Ok(()) };
         let nodes = self.all_nodes();
         match parts.iter().find(|part| !part.is_open(&rights, Mode::Writable, &nodes)) {
             None => Ok(()),
             Some(part) => Err(denied(&format!("access control does not let this user change {part}"))),
         }
+    }
+
+    /// `None` if access control does not restrict the client.
+    pub fn rights(&self, client: &Client) -> Option<Rights> {
+        self.restriction(client).and_then(|user| Rights::of(self.shown().document(), &user))
     }
 
     pub fn reads_all(&self, client: &Client) -> bool {

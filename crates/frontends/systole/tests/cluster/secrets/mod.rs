@@ -3,6 +3,7 @@
 mod commands;
 mod evidence;
 mod reports;
+mod reserved;
 mod routes;
 
 use std::os::unix::fs::PermissionsExt;
