@@ -98,6 +98,9 @@ pub struct UnitDetails {
     pub start_timeout_s: u64,
     /// The same for a stop.
     pub stop_timeout_s: u64,
+    /// Why a stop that times out can get its node fenced.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stop_risk: Option<String>,
     /// Its data directories on local disks.
     pub local_data: Vec<String>,
 }

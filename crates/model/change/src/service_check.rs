@@ -39,6 +39,15 @@ pub enum Host {
 }
 
 impl Check {
+    /// The TCP port that it connects to.
+    pub fn port(&self) -> Option<u16> {
+        match self {
+            Check::Http(url) => Some(url.port()),
+            Check::Tcp { port, .. } => Some(*port),
+            Check::Script(_) => None,
+        }
+    }
+
     pub fn host_mut(&mut self) -> Option<&mut Host> {
         match self {
             Check::Http(url) => Some(&mut url.host),

@@ -157,7 +157,11 @@ pub async fn run(input: Input) -> Result<Output, String> {
             .items
             .sort_by(|one, other| (&one.0.kind, &one.0.subject).cmp(&(&other.0.kind, &other.0.subject)));
         found.items.dedup_by(|one, other| one.0 == other.0);
+        // these change when the service starts or stops, which repairs nothing
+        let risks =
+            Vec::from_iter(found.issues.extract_if(.., |it| it.kind == view::health::hosts::STOP_RISK));
         let digest = hex::encode(config::digest(format!("{}{found:?}", it.definition).as_bytes()));
+        found.issues.extend(risks);
         let fingerprint = format!("{FINGERPRINT_VERSION}{digest}");
         let items = found.items.into_iter().map(|(item, digests)| {
             // the subject is included, so that two files cannot be compared with each other

@@ -4,10 +4,12 @@ use std::io;
 use std::time::Duration;
 
 use api::{HostIssue, Impact};
+use change::service_check::Check;
 use platform::unit::{Fault, MAX_TIMEOUT, Unit};
 use platform::unit_guard::Guards;
 use scheduler::model::{Model, ResourceId};
 use scheduler::state;
+use view::health::hosts::STOP_RISK;
 
 use crate::host::Host;
 
@@ -22,6 +24,7 @@ pub(crate) struct Settings {
     id: String,
     is_cloned: bool,
     has_check: bool,
+    check_port: Option<u16>,
     timeouts: [Duration; 2],
 }
 
@@ -42,8 +45,9 @@ pub(crate) fn settings(model: &mut Model<'_>, id: ResourceId) -> Option<(String,
         Duration::from_millis(cib::value::operation_timeout(timeout.as_deref()).into())
     });
     let (it, is_cloned) = (&model.resources[id], model.resources[model.top_of(id)].is_clone());
-    let has_check = it.meta.get(change::unit_settings::CHECK).is_some();
-    Some((unit, Settings { id: it.configured_id.to_string(), is_cloned, has_check, timeouts }))
+    let check = it.meta.get(change::unit_settings::CHECK);
+    let (has_check, check_port) = (check.is_some(), check.and_then(|it| it.parse::<Check>().ok()?.port()));
+    Some((unit, Settings { id: it.configured_id.to_string(), is_cloned, has_check, check_port, timeouts }))
 }
 
 pub(crate) fn issues(host: &Host, kind: &str, unit: &Unit) -> io::Result<Vec<HostIssue>> {
@@ -61,6 +65,10 @@ pub(crate) fn issues(host: &Host, kind: &str, unit: &Unit) -> io::Result<Vec<Hos
             fix,
         ));
     }
+    found.extend(unit.stop_risk(settings.check_port).map(|risk| {
+        let fix = "make sure that its stop ends a hung service within the unit's TimeoutStopSec";
+        view::health::hosts::note(STOP_RISK, unit.name(), format!("{kind} {risk}"), fix)
+    }));
     if settings.is_cloned {
         return Ok(found);
     }

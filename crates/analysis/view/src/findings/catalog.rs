@@ -49,6 +49,7 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (46, &[Note], "A systemd unit has no guard."),
     (47, &[Warning], "A unit's guard is lifted, cannot be installed, or has outlived its resource."),
     (48, &[Warning], "A service check cannot run."),
+    (49, &[Note], "A stop of a systemd unit that times out can get its node fenced."),
     (51, &[Warning], "A host lacks something that a resource needs."),
     (52, &[Warning], "A host differs from the active node of a resource."),
     (53, &[Warning], "Something else starts a resource at boot."),

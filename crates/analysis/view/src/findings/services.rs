@@ -37,6 +37,7 @@ pub(super) fn findings(cluster: Cluster<'_>) -> Vec<Finding> {
     for it in &mut found {
         it.caution = it.cause.as_ref().and_then(|cause| health.facts.caution(cause, has_replica));
     }
+    found.extend(health.hosts.iter().flat_map(|it| &it.services).filter_map(stop_risk));
     found.extend(health.fail_counts.iter().map(failures));
     found.extend(health.facts.complaints.iter().map(complaint));
     found.extend(health.other_waits().map(|it| wait(it, cluster.now.now.timestamp())));
@@ -105,6 +106,13 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
     let why = acceptance(it, manager)
         .map_or_else(|| why.to_owned(), |accept| format!("{}: {why}{accept}", it.names()));
     finding(number, Severity::Warning, it, why, manager)
+}
+
+fn stop_risk(row: &health::hosts::Row) -> Option<Finding> {
+    let issue = row.nodes.values().find_map(|it| it.stop_risk.clone())?;
+    let why = "such a stop fails, because the service may still be running";
+    let found = Finding::new(49, Severity::Note, issue.text, why, Remedy::Steps(issue.fix));
+    Some(Finding { resources: vec![row.id.clone()], ..found })
 }
 
 fn wait(it: &ClusterWait, now: i64) -> Finding {

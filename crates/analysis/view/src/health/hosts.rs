@@ -57,6 +57,9 @@ pub struct Cell {
     pub untried: bool,
     /// Information that is not a problem, such as another package version.
     pub notes: Vec<String>,
+    /// For `doctor`. Its text is among the notes.
+    #[serde(skip)]
+    pub stop_risk: Option<HostIssue>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -122,6 +125,17 @@ pub fn local_data(unit: &str, directory: &str) -> HostIssue {
     HostIssue::new("local-data", directory, Impact::Risk, text, fix)
 }
 
+/// The kind of note for a unit whose stop can end in a fencing.
+pub const STOP_RISK: &str = "unit-stop";
+
+/// The kind of note for a configuration test that could not be run safely.
+pub const SKIPPED_TEST: &str = "skipped-test";
+
+/// An issue that becomes a note of its cell. It has the lowest impact, so that it blocks nothing in an older release either.
+pub fn note(kind: &str, subject: &str, text: String, fix: &str) -> HostIssue {
+    HostIssue::new(kind, subject, Impact::Elsewhere, text, fix)
+}
+
 fn unchecked(reason: &str) -> HostIssue {
     HostIssue::new(UNCHECKED, "", Impact::Unknown, reason, "run 'systole verify'")
 }
@@ -163,6 +177,16 @@ impl Table {
                 let mut issues = own.as_ref().map_or_else(|it| vec![it.clone()], |it| it.issues.clone());
                 let mut notes = Vec::new();
                 let accepts = |it: &HostIssue| subjects::accepts(model, subject.instances[0], &it.key());
+                // a running copy shows best where the service lives
+                let stop_risk = issues.extract_if(.., |it| it.kind == STOP_RISK).next();
+                let stop_risk =
+                    stop_risk.filter(|it| (active.is_empty() || active.contains(&node)) && !accepts(it));
+                notes.extend(
+                    issues
+                        .extract_if(.., |it| it.kind == SKIPPED_TEST)
+                        .chain(stop_risk.clone())
+                        .map(|it| it.text),
+                );
                 if let Some((own, (name, other))) =
                     own.as_ref().ok().zip(reference).filter(|_| !serving.contains(&node))
                 {
@@ -202,7 +226,10 @@ impl Table {
                     && !model.resources[subject.checked].is_fence_device
                     && !model.resources[subject.checked].internal;
                 let (last_ran, verified) = own.map(|it| (it.last_ran, it.verified)).unwrap_or_default();
-                (name.to_owned(), Cell { state, issues, accepted, last_ran, verified, untried, notes })
+                (
+                    name.to_owned(),
+                    Cell { state, issues, accepted, last_ran, verified, untried, notes, stop_risk },
+                )
             };
             // a resource that is banned from a node may still start there at boot, or have failed there
             let is_notable = |node: &NodeId| {

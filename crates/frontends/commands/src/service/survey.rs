@@ -140,7 +140,10 @@ impl Survey {
             let is_blind = details.needs_check && details.fault.is_none() && !has_check;
             let blind = is_blind
                 .then(|| format!("{name} has no main process, so only a check (--check) can notice a crash"));
-            starters.chain(blind).collect()
+            // a running copy shows best where the service lives
+            let risk =
+                details.stop_risk.as_ref().filter(|_| host.active || hosts.iter().all(|it| !it.active));
+            starters.chain(blind).chain(risk.map(|it| format!("{name} {it}"))).collect()
         };
         unknown.chain(by_text(hosts, of_host)).collect()
     }

@@ -226,17 +226,14 @@ impl Bus {
         self.text(path, SERVICE, property).await
     }
 
-    /// Whether a service has a main process, and its stop leaves the others alone.
-    pub(super) async fn spares_children(&self, path: &str) -> Result<bool, BusError> {
-        let mode = self.service_text(path, "KillMode").await?;
-        let main = self.call(path, PROPERTIES, "Get", &(SERVICE, "MainPID")).await?;
-        Ok(matches!(&*mode, "process" | "none")
-            && u32::try_from(&main.body().deserialize::<Variant<'_>>()?)? != 0)
+    /// The reply has all properties of a service, by name.
+    pub(super) async fn service_properties(&self, path: &str) -> Result<Message, BusError> {
+        self.call(path, PROPERTIES, "GetAll", &(SERVICE,)).await
     }
 
-    /// `whom`: `main`, `control` or `all`.
-    pub(super) async fn kill(&self, unit: &str, whom: &str) -> Result<(), BusError> {
-        self.manager("KillUnit", &(unit, whom, libc::SIGKILL)).await.map(drop)
+    /// A timestamp of a unit, in microseconds.
+    pub(super) async fn unit_time(&self, path: &str, property: &str) -> Result<u64, BusError> {
+        Ok(u64::try_from(&self.get(path, property).await?.body().deserialize::<Variant<'_>>()?)?)
     }
 
     /// Object of the job that a unit has; `/` if none.
@@ -276,6 +273,10 @@ impl Bus {
 
     pub(super) async fn cancel(&self, job: &str) -> Result<(), BusError> {
         self.call(job, JOB, "Cancel", &()).await.map(drop)
+    }
+
+    pub(super) async fn reset_failed(&self, unit: &str) -> Result<(), BusError> {
+        self.manager("ResetFailedUnit", &(unit,)).await.map(drop)
     }
 
     pub(super) async fn reload_configuration(&self) -> Result<(), BusError> {

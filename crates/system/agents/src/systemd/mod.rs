@@ -7,18 +7,20 @@
 
 mod bus;
 mod deadlock;
-mod hung;
 pub mod logind;
 mod overrides;
 mod permits;
 mod sender;
 #[cfg(test)]
 mod sender_tests;
+mod snapshot;
+mod stop;
 #[cfg(test)]
 mod tests;
 pub mod units;
 mod watch;
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -31,6 +33,7 @@ use crate::run::readable;
 use crate::{Outcome, Status, exit_code};
 use bus::{Bus, BusError, Signal, Signals, UnitState};
 use overrides::Overrides;
+pub use stop::StopHints;
 use units::Unit;
 
 /// What systemd gets beyond an operation's own time limit to end a job and say so (rule 4.6.4).
@@ -60,6 +63,8 @@ struct Inner {
     was_reached: AtomicBool,
     overrides: Overrides,
     guards: Guards,
+    /// By the full name of the unit.
+    stop_hints: Mutex<BTreeMap<String, StopHints>>,
 }
 
 impl std::fmt::Debug for Systemd {
@@ -242,6 +247,7 @@ impl Systemd {
     async fn perform(&self, unit: &Unit, task: Task, timeout: Duration, waiting: &Waiting) -> Outcome {
         let done = match task {
             Task::Monitor => self.monitor(unit).await,
+            Task::Job(Verb::Stop) if unit.is_service() => self.stop_service(unit, timeout).await,
             Task::Job(verb) => self.change(unit, verb, timeout, waiting).await,
         };
         done.unwrap_or_else(|error| refused(unit, task, error))

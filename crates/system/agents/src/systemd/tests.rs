@@ -43,6 +43,9 @@ struct World {
     pending: BTreeMap<String, u32>,
     /// All units are described as if they had the drop-in.
     has_drop_ins: bool,
+    /// The `Result` of all services, and how their `ExecStop` has ended: after so many seconds, with this code and status.
+    /// They have no main process then.
+    stop: Option<(&'static str, u64, i32, i32)>,
     connections: Vec<Connection>,
 }
 
@@ -122,6 +125,7 @@ impl Fake {
                 let value = self.property(header.path().unwrap().as_str(), &property);
                 connection.reply(&header, &value).await.unwrap();
             }
+            "GetAll" => connection.reply(&header, &self.service_properties()).await.unwrap(),
             "StartUnit" | "StopUnit" | "RestartUnit" | "ReloadUnit" => {
                 let (unit, mode): (String, String) = body.deserialize().unwrap();
                 lock(&self.0).calls.push(format!("{member} {unit} {mode}"));
@@ -154,6 +158,28 @@ impl Fake {
         self.calls().iter().filter(|it| it.starts_with(call)).count()
     }
 
+    fn service_properties(&self) -> BTreeMap<&'static str, Variant<'static>> {
+        let Some((result, seconds, code, status)) = lock(&self.0).stop else { return BTreeMap::new() };
+        let command = (
+            "/bin/halt-it",
+            vec!["halt-it"],
+            false,
+            0u64,
+            2u64,
+            0u64,
+            2 + seconds * 1_000_000,
+            9u32,
+            code,
+            status,
+        );
+        BTreeMap::from([
+            ("Result", Variant::from(result)),
+            ("RemainAfterExit", Variant::from(true)),
+            ("TimeoutStopUSec", Variant::from(90_000_000u64)),
+            ("ExecStop", Variant::from(vec![command])),
+        ])
+    }
+
     fn property(&self, path: &str, property: &str) -> Variant<'static> {
         if path.starts_with("/job/") {
             return Variant::from("running");
@@ -162,7 +188,8 @@ impl Fake {
         let (name, unit) = world.units.iter().find(|(name, _)| path_of(name) == path).unwrap();
         match property {
             "LoadState" => Variant::from(unit.load),
-            "ActiveState" => Variant::from(unit.active),
+            "ActiveState" | "SubState" => Variant::from(unit.active),
+            "InactiveExitTimestampMonotonic" | "ActiveEnterTimestampMonotonic" => Variant::from(1u64),
             // a unit that was not started: of all that are asked for it
             "ConditionResult" => Variant::from(unit.active != "inactive"),
             "ExecMainCode" => Variant::from(if unit.active == "failed" { libc::CLD_EXITED } else { 0 }),
@@ -363,6 +390,51 @@ fn a_stop_after_which_the_unit_runs_again_has_failed() {
         let outcome = systemd.run("x", "stop", LONG, None).await;
         assert_eq!(short(&outcome), (Status::Done, 1));
         assert!(outcome.exit_reason.contains("active again after its stop"), "{outcome:?}");
+    });
+}
+
+#[test]
+fn the_stop_of_a_unit_without_a_main_process_fails_if_its_command_was_cut_short() {
+    use libc::{CLD_EXITED, CLD_KILLED, SIGKILL, SIGTERM};
+    scenario(|fake, systemd, _| async move {
+        for (case, stop, fails) in [
+            ("a timeout", ("timeout", 90, CLD_KILLED, SIGTERM), true),
+            ("it handles the timeout's signal", ("timeout", 90, CLD_EXITED, 0), true),
+            ("a timeout after another failure", ("exit-code", 90, CLD_KILLED, SIGTERM), true),
+            ("it failed, and another process timed out", ("timeout", 1, CLD_EXITED, 1), true),
+            ("it was killed", ("signal", 1, CLD_KILLED, SIGKILL), true),
+            ("a reload has discarded its result", ("timeout", 0, 0, 0), true),
+            ("it found nothing to stop", ("exit-code", 1, CLD_EXITED, 1), false),
+            ("it ended its own shell", ("signal", 1, CLD_KILLED, SIGTERM), false),
+            ("another process timed out", ("timeout", 1, CLD_EXITED, 0), false),
+        ] {
+            lock(&fake.0).stop = Some(stop);
+            for (state, script) in [
+                ("active", Script::Ends("done", "failed")),
+                ("active", Script::Drops("failed")),
+                ("failed", Script::Ends("done", "failed")),
+            ] {
+                fake.unit("x.service", "loaded", state, script);
+                let outcome = systemd.run("x", "stop", LONG, None).await;
+                assert_eq!(short(&outcome), (Status::Done, i32::from(fails)), "{case}: {outcome:?}");
+                assert_eq!(outcome.exit_reason.contains("may still be running"), fails);
+            }
+        }
+    });
+}
+
+#[test]
+fn a_failed_stop_command_fails_the_stop_while_the_hung_server_listens() {
+    scenario(|fake, systemd, _| async move {
+        let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let open = server.local_addr().unwrap().port();
+        lock(&fake.0).stop = Some(("exit-code", 1, libc::CLD_EXITED, 1));
+        // without a hang, the port may be that of a proxy
+        for (port, kill_after, code) in [(open, Some(LONG), 1), (open, None, 0), (0, Some(LONG), 0)] {
+            fake.unit("x.service", "loaded", "active", Script::Ends("done", "failed"));
+            systemd.set_stop_hints("x", StopHints { port: Some(port), kill_after });
+            assert_eq!(short(&systemd.run("x", "stop", LONG, None).await), (Status::Done, code));
+        }
     });
 }
 

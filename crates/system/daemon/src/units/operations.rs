@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use agents::systemd::StopHints;
 use agents::{Class, Outcome, Run, Status, exit_code};
 use api::Severity;
+use change::service_check::Check;
 use change::unit_settings::UnitSettings;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep_until, timeout_at};
@@ -35,7 +37,7 @@ fn on_fail(run: &Run) -> String {
 }
 
 fn failed(check: &str, failure: &Failure) -> Outcome {
-    Outcome::plain(Status::Done, exit_code::ERROR, format!("{REASON}: {failure} ({check})"))
+    Outcome::plain(Status::Done, exit_code::ERROR, format!("{REASON}: {failure} ({})", api::mask_urls(check)))
 }
 
 impl Units {
@@ -154,23 +156,16 @@ impl Units {
         let id = cib::base_name(&run.resource);
         self.states.change(id, |it| it.is_monitored = false);
         let state = self.states.get(id);
-        let is_current = self.settings_of(id).is_none_or(|it| it.check == Some(state.check));
-        let kill = async {
-            if let Some(grace) = state.kill_after.filter(|_| is_current).map(|it| it.min(usable_time(run)))
-                && self.systemd.kill_when_stopping(&run.agent.kind, grace).await
-            {
-                let seconds = grace.as_secs_f32();
-                self.warn(format!(
-                    "{id} was killed: it did not answer its check, and did not stop within {seconds} s"
-                ));
-            }
-            std::future::pending().await
+        let check = self.settings_of(id).map_or(Some(state.check.clone()), |it| it.check).unwrap_or_default();
+        let hints = StopHints {
+            port: check.parse::<Check>().ok().and_then(|it| it.port()),
+            kill_after: state.kill_after.filter(|_| check == state.check).map(|it| it.min(usable_time(run))),
         };
-        let outcome = tokio::select! {
-            biased;
-            never = kill => never,
-            outcome = operation => outcome,
-        };
+        self.systemd.set_stop_hints(&run.agent.kind, hints);
+        let outcome = operation.await;
+        if is_ok(&outcome) && !outcome.stderr.is_empty() {
+            self.warn(format!("{id} was killed: {}", outcome.stderr));
+        }
         self.forget(run);
         outcome
     }

@@ -6,7 +6,7 @@ use std::{fs, io};
 
 use api::{UnitAction, UnitDetails, UnitOnHost};
 use platform::drop_in;
-use platform::unit::{Fault, Unit};
+use platform::unit::{Fault, Location, Unit};
 use platform::unit_guard::{Guards, reload};
 
 use crate::program::output;
@@ -89,14 +89,35 @@ fn details(unit: &Unit) -> io::Result<UnitDetails> {
         fault: fault.map(|it| format!("{}; {}", it.text(), it.fix())),
         start_timeout_s,
         stop_timeout_s,
+        stop_risk: unit.stop_risk(None),
         local_data: unit.local_data(&|_| false).iter().map(|it| it.display().to_string()).collect(),
     })
 }
 
-/// systemd also ends the processes that an init script leaves running, as it does under the guard.
+/// Whether systemd has given up on its stop, and nothing shows that the service has ended.
+pub(super) fn may_have_survived(unit: &Unit, location: &Location) -> bool {
+    unit.get("Result") == "timeout"
+        && (location.doubt().is_some() || !unit.service().processes().is_ok_and(|it| it.is_empty()))
+}
+
+/// `systemctl stop` succeeds also after a timeout.
 fn stop(unit: &str) -> io::Result<()> {
+    let before = Unit::inspect(unit)?;
+    let location = before.service().locate(None);
+    run_stop(unit, before.is_init_script())?;
+    if may_have_survived(&Unit::inspect(unit)?, &location) {
+        return Err(io::Error::other(format!(
+            "the stop of {unit} has timed out, and its service may still be running: end it, then run 'systemctl reset-failed {}'",
+            api::shell_word(unit)
+        )));
+    }
+    Ok(())
+}
+
+/// systemd also ends the processes that an init script leaves running, as it does under the guard.
+fn run_stop(unit: &str, is_init_script: bool) -> io::Result<()> {
     let stop = || output(&["systemctl", "stop", "--", unit]).map(drop);
-    if !Unit::inspect(unit)?.is_init_script() {
+    if !is_init_script {
         return stop();
     }
     let directory = Path::new(drop_in::DIRECTORY).join(format!("{unit}.d"));

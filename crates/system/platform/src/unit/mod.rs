@@ -3,7 +3,9 @@
 
 mod control;
 mod data;
+mod processes;
 mod starters;
+mod stop;
 #[cfg(test)]
 mod tests;
 mod values;
@@ -17,6 +19,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 pub use control::{Fault, MAX_TIMEOUT};
+pub use processes::is_listening;
+pub use stop::{Location, Service};
 pub use values::Command;
 
 /// The properties of a unit at one moment.

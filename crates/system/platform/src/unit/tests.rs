@@ -78,3 +78,29 @@ fn every_quoted_word_is_read_back() {
         assert_eq!(values::words(&format!("x {word:?} y")), ["x", &word, "y"]);
     }
 }
+
+#[test]
+fn units_whose_stop_can_end_in_a_fencing_are_named() {
+    let stop = |line: &str| {
+        let program = line.split(' ').next().unwrap();
+        format!("ExecStop={{ path={program} ; argv[]={line} ; ignore_errors=no }}")
+    };
+    for (program, properties, reason) in [
+        ("/bin/db", stop("/bin/db stop --data /srv/docker"), None),
+        ("/bin/db", "KillMode=process".to_owned(), None),
+        ("/bin/db", "Type=oneshot, RemainAfterExit=yes".to_owned(), None),
+        ("/bin/db", format!("Type=forking, GuessMainPID=no, {}", stop("/bin/db stop")), None),
+        (
+            "/bin/db",
+            format!("Type=oneshot, RemainAfterExit=yes, {}", stop("/bin/db stop")),
+            Some("has no main process"),
+        ),
+        ("/usr/bin/docker", "Type=simple".to_owned(), Some("runs its service through docker")),
+        ("/bin/db", stop("/bin/sh -c cd /srv;podman stop db"), Some("runs its service through podman")),
+        ("/bin/db", "SendSIGKILL=no".to_owned(), Some("is not killed by systemd (SendSIGKILL=no)")),
+        ("/bin/db", "KillMode=none".to_owned(), Some("is not killed by systemd (KillMode=none)")),
+    ] {
+        let risk = service(program, &properties).stop_risk(None);
+        assert_eq!(risk.as_deref().and_then(|it| it.split(',').next()), reason, "{properties}");
+    }
+}
