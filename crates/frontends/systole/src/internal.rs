@@ -23,6 +23,8 @@ pub enum Command {
     CheckPassword,
     /// Run the passive checks that standard input describes, and print the result
     CheckHost,
+    /// Run the configuration test that standard input describes, and discard what it writes
+    RunTest,
     /// Carry a request about a systemd unit, given as JSON, to the hosts, and print their answers
     Unit { request: String },
     /// Lead the roll whose order is in this directory
@@ -44,6 +46,7 @@ pub fn run(command: Command) -> ExitCode {
         Command::Reference { directory } => crate::reference::write(&directory),
         Command::CheckPassword => check_password(),
         Command::CheckHost => check_host(),
+        Command::RunTest => run_test(),
         Command::Unit { request } => ask_units(&request),
         Command::Roll { directory } => crate::roll::leader::run(&directory),
         Command::ManPages { directory, names } => crate::man_pages::write(&directory, &names),
@@ -55,6 +58,10 @@ pub fn run(command: Command) -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+fn run_test() -> io::Result<()> {
+    Err(checks::sandbox::run(&serde_json::from_str(&io::read_to_string(io::stdin())?)?))
 }
 
 fn check_host() -> io::Result<()> {

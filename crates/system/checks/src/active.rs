@@ -6,17 +6,20 @@ use std::time::Duration;
 
 use agents::process::{self, Control, End, Ended, Environment, Spec};
 use api::{HostIssue, Impact, shell_word};
-use platform::users::Users;
 use serde::{Deserialize, Serialize};
+use view::health::hosts::{SKIPPED_TEST, note};
 
-use crate::Call;
 use crate::host::PATH;
+use crate::{Call, sandbox};
 
 /// For each program.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// So many lines of a failed test are quoted.
 const QUOTED_LINES: usize = 2;
+
+/// The sandbox's reason, which the user's name follows.
+pub(crate) const NO_USER: &str = "there is no user ";
 
 const NOBODY: (u32, u32) = (65534, 65534);
 
@@ -28,29 +31,33 @@ pub struct Test {
     pub user: Option<String>,
     /// It is skipped where the program or the user does not exist.
     pub optional: bool,
+    pub is_built_in: bool,
 }
 
-/// `words` may begin with variables.
-async fn run(words: &[&str], identity: Option<(u32, u32)>) -> Ended {
+async fn run(
+    program: &str,
+    arguments: &[&str],
+    input: Option<Vec<u8>>,
+    identity: Option<(u32, u32)>,
+) -> Ended {
     let mut environment = Environment::default();
     environment.set("PATH", PATH);
-    // SAFETY: the call has no arguments, and cannot fail
-    let is_root = unsafe { libc::geteuid() } == 0;
     let spec = Spec {
-        program: "/usr/bin/env".into(),
-        arguments: ["--chdir=/", "--"].iter().chain(words).map(Into::into).collect(),
+        program: program.into(),
+        arguments: arguments.iter().map(Into::into).collect(),
         environment,
-        input: None,
+        input,
         timeout: TIMEOUT,
         spare_group: false,
-        identity: identity.filter(|_| is_root),
+        identity: identity.filter(|_| rustix::process::geteuid().is_root()),
     };
     process::execute(&spec, Control::default()).await
 }
 
-/// The standard output, also after a failure.
+/// The standard output, also after a failure. `words` may begin with variables.
 async fn output(words: &[&str]) -> String {
-    String::from_utf8_lossy(&run(words, Some(NOBODY)).await.stdout).into_owned()
+    let ended = run("/usr/bin/env", &[&["--chdir=/", "--"], words].concat(), None, Some(NOBODY)).await;
+    String::from_utf8_lossy(&ended.stdout).into_owned()
 }
 
 /// The missing libraries and the failed tests. Their texts quote programs, and may have secrets.
@@ -60,13 +67,21 @@ pub async fn issues(id: &str, call: &Call) -> Vec<HostIssue> {
         found.extend(libraries(id, program, call).await);
     }
     for it in &call.tests {
-        found.extend(test(id, it, call).await);
+        let job = sandbox::Job { test: it.clone(), unit: call.unit.clone(), storage: call.storage.clone() };
+        let ended =
+            run(platform::program::RUNNING, &["internal", "run-test"], serde_json::to_vec(&job).ok(), None)
+                .await;
+        found.extend(judge(id, it, call, &ended));
     }
-    for it in found.iter_mut().filter(|it| call.lacks_storage && it.impact == Impact::Failed) {
-        it.impact = Impact::Elsewhere;
-        it.text = format!("perhaps because its storage is active elsewhere, {}", it.text);
+    found.into_iter().map(|it| allow_for_storage(it, call)).collect()
+}
+
+fn allow_for_storage(mut issue: HostIssue, call: &Call) -> HostIssue {
+    if call.lacks_storage && issue.impact == Impact::Failed {
+        issue.impact = Impact::Elsewhere;
+        issue.text = format!("perhaps because its storage is active elsewhere, {}", issue.text);
     }
-    found
+    issue
 }
 
 /// `ldd` may run code of the program, so it has no privileges.
@@ -85,22 +100,43 @@ async fn libraries(id: &str, program: &Path, call: &Call) -> Vec<HostIssue> {
     missing.into_iter().map(issue).collect()
 }
 
-async fn test(id: &str, test: &Test, call: &Call) -> Option<HostIssue> {
+/// Why a test has failed, if the sandbox is the cause.
+fn sandbox_limit(said: &str) -> Option<String> {
+    if ["unshare: ", "setpriv: ", sandbox::PREFIX].iter().any(|it| said.starts_with(it)) {
+        return Some(said.trim_start_matches(sandbox::PREFIX).to_owned());
+    }
+    if ["Read-only file system", "No space left on device"].iter().any(|it| said.contains(it)) {
+        return Some(format!("its writes cannot be discarded ({said})"));
+    }
+    let sockets = String::from_utf8_lossy(&std::fs::read("/proc/net/unix").unwrap_or_default()).into_owned();
+    let mut paths =
+        sockets.lines().filter_map(|it| it.split_whitespace().nth(7)).filter(|it| it.starts_with('/'));
+    (said.contains("Failed to connect to bus") || paths.any(|it| said.contains(it)))
+        .then(|| format!("a test cannot use the sockets of other services ({said})"))
+}
+
+fn judge(id: &str, test: &Test, call: &Call, ended: &Ended) -> Option<HostIssue> {
     let words = Vec::from_iter([&test.program].into_iter().chain(&test.arguments).map(String::as_str));
     let command = Vec::from_iter(words.iter().map(|it| shell_word(it))).join(" ");
+    let name = test.program.rsplit('/').next().unwrap_or_default();
     let issue = |impact, result: &str| {
         let text = format!("the configuration test '{command}' {result}");
-        let name = test.program.rsplit('/').next().unwrap_or_default();
         Some(HostIssue::new("test", name, impact, text, format!("fix that, then run 'systole verify {id}'")))
     };
     let unusable =
         |reason: &str| issue(Impact::Risk, &format!("cannot run: {reason}")).filter(|_| !test.optional);
-    let identity = match test.user.as_ref().map(|name| (name, Users::now().ids(name))) {
-        Some((name, None)) => return unusable(&format!("the user {name} is not in /etc/passwd")),
-        known => known.and_then(|it| it.1),
-    };
-    let ended = run(&words, identity).await;
-    let said = errors(&ended);
+    let said = errors(ended);
+    if let Some(reason) = matches!(ended.end, End::Exited(1..)).then(|| sandbox_limit(&said)).flatten() {
+        if reason.starts_with(NO_USER) {
+            return unusable(&reason);
+        }
+        return Some(note(
+            SKIPPED_TEST,
+            name,
+            format!("the configuration test '{command}' was skipped: {reason}"),
+            "",
+        ));
+    }
     // nginx tries to bind its addresses
     let lacks_address = call.probe
         && said.contains("Cannot assign requested address")
@@ -108,12 +144,14 @@ async fn test(id: &str, test: &Test, call: &Call) -> Option<HostIssue> {
             call.floating.contains(word)
                 || word.rsplit_once(':').is_some_and(|it| call.floating.contains(it.0))
         });
-    match ended.end {
+    match &ended.end {
         End::Exited(0) => None,
         End::Exited(_) if lacks_address => None,
         End::Exited(126 | 127) if said.starts_with("/usr/bin/env:") => {
             unusable("its program is missing or not executable")
         }
+        // the sandbox's shell reports a signal in this way
+        End::Exited(129..=159) => issue(Impact::Unknown, "was killed"),
         End::Exited(code) if said.is_empty() => {
             issue(Impact::Failed, &format!("fails with exit code {code}"))
         }
@@ -171,9 +209,28 @@ mod tests {
     use super::*;
 
     async fn result(program: &str, script: &str, optional: bool, call: Call) -> Option<(Impact, String)> {
-        let arguments = vec!["-c".to_owned(), script.to_owned()];
-        let tests = vec![Test { program: program.to_owned(), arguments, user: None, optional }];
-        issues("a", &Call { tests, ..call }).await.pop().map(|it| (it.impact, it.text))
+        let test = Test { program: program.to_owned(), optional, ..Test::default() };
+        let ended = run("/usr/bin/env", &[program, "-c", script], None, None).await;
+        judge("a", &test, &call, &ended).map(|it| allow_for_storage(it, &call)).map(|it| (it.impact, it.text))
+    }
+
+    #[tokio::test]
+    async fn a_test_that_the_sandbox_has_stopped_is_skipped_with_the_reason() {
+        let folder = tempfile::tempdir().unwrap();
+        let socket = folder.path().join("db.sock");
+        let _listener = std::os::unix::net::UnixListener::bind(&socket).unwrap();
+        for said in [
+            "unshare: not permitted",
+            "/srv/a: Read-only file system",
+            &format!("{}: refused", socket.display()),
+        ] {
+            let (impact, text) =
+                result("sh", &format!("echo '{said}'; false"), true, Call::default()).await.unwrap();
+            assert!(
+                impact == Impact::Elsewhere && text.contains("was skipped") && text.contains(said),
+                "{text}"
+            );
+        }
     }
 
     #[tokio::test]

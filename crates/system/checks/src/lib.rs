@@ -10,6 +10,7 @@ mod host;
 mod needs;
 mod network;
 mod ports;
+pub mod sandbox;
 pub mod table;
 mod unit_resources;
 mod units;

@@ -44,6 +44,10 @@ pub struct Call {
     /// It needs storage or an interface that the cluster provides on another node, so a failure says nothing.
     pub lacks_storage: bool,
     pub tests: Vec<Test>,
+    /// The full name of its systemd unit.
+    pub unit: Option<String>,
+    /// Directories in which the cluster mounts or links storage.
+    pub storage: BTreeSet<PathBuf>,
     /// The files of its programs.
     pub programs: BTreeSet<PathBuf>,
     /// The `LD_LIBRARY_PATH` of its unit; `None` if the programs' environment is unknown.
@@ -115,6 +119,7 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
                         arguments: row.arguments(&values),
                         user,
                         optional: row.optional,
+                        is_built_in: row.origin.is_none(),
                     });
                     continue;
                 }
@@ -159,6 +164,8 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
                 probe: !active[index],
                 lacks_storage: without_storage.contains(&index),
                 tests: wanted.resources[index].tests.clone(),
+                unit: wanted.resources[index].unit.clone(),
+                storage: wanted.storage.clone(),
                 floating: wanted.floating.clone(),
                 ..it
             });
