@@ -1,6 +1,6 @@
 //! `systole cluster`: a cluster of several machines in two commands.
 
-use std::io::{Read, Write};
+use std::io::{IsTerminal, Read, Write};
 use std::os::unix::process::CommandExt;
 use std::process::ExitCode;
 
@@ -15,7 +15,10 @@ use host::wire::Shared;
 
 use crate::fencing;
 use crate::host_service::{HOUR, invite, start_service};
-use crate::steps::with;
+use crate::steps::{with, with_questions};
+
+/// Set by [`pass_on`] if the standard input that it replaces is a terminal.
+const AT_TERMINAL: &str = "SYSTOLE_JOIN_AT_TERMINAL";
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -42,6 +45,9 @@ pub enum Command {
         /// Continue even if cluster nodes are unreachable
         #[arg(long)]
         skip_offline: bool,
+        /// Stop this host's copies of the cluster's services without asking
+        #[arg(short, long)]
+        yes: bool,
     },
     /// Remove a node from the cluster; its services are stopped or moved first
     #[command(after_help = "Example:\n  systole cluster remove node3")]
@@ -75,7 +81,7 @@ pub struct How {
 pub fn run(command: Command) -> ExitCode {
     let done = match command {
         Command::Init { name, how } => init(&name, &how),
-        Command::Join { invitation, how, skip_offline } => join(&invitation, &how, skip_offline),
+        Command::Join { invitation, how, skip_offline, yes } => join(&invitation, &how, skip_offline, yes),
         Command::Remove { node, force, skip_offline, dry_run } => {
             with(force, skip_offline, dry_run, |command| command.remove_and_clean_up(&node)).map(|_| {
                 if !dry_run {
@@ -138,7 +144,7 @@ fn tell_next(places: &Places) -> cluster::Result<()> {
     Ok(())
 }
 
-fn join(invitation: &str, how: &How, skip_offline: bool) -> cluster::Result<()> {
+fn join(invitation: &str, how: &How, skip_offline: bool, yes: bool) -> cluster::Result<()> {
     if invitation != "-" {
         return Err(pass_on(invitation));
     }
@@ -146,7 +152,9 @@ fn join(invitation: &str, how: &How, skip_offline: bool) -> cluster::Result<()> 
     std::io::stdin().take(1024).read_to_string(&mut text)?;
     let invitation: Invitation = text.parse().map_err(Failure::Other)?;
     start_service();
-    with(how.force, skip_offline, how.dry_run, |command| {
+    let is_typed = std::io::stdin().is_terminal() || std::env::var_os(AT_TERMINAL).is_some();
+    let asks = !yes && is_typed && std::io::stdout().is_terminal() && std::io::stderr().is_terminal();
+    with_questions(asks, how.force, skip_offline, how.dry_run, |command| {
         command.join(&invitation, &how.address, &After::ONLINE)
     })?;
     if how.dry_run {
@@ -167,7 +175,12 @@ fn pass_on(invitation: &str) -> Failure {
         drop(writer);
         let words =
             std::env::args_os().skip(1).map(|word| if word == invitation { "-".into() } else { word });
-        Err(std::process::Command::new(std::env::current_exe()?).args(words).stdin(reader).exec())
+        let terminal = std::io::stdin().is_terminal().then_some((AT_TERMINAL, "1"));
+        Err(std::process::Command::new(std::env::current_exe()?)
+            .args(words)
+            .envs(terminal)
+            .stdin(reader)
+            .exec())
     };
     match go_on() {
         Ok(never) => match never {},

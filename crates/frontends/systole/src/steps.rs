@@ -1,5 +1,8 @@
 //! Runs commands across hosts, and prints their steps.
 
+use std::io::{BufRead, BufReader};
+use std::os::fd::AsFd;
+
 use host::plan::{Plan, Step, Voice};
 use host::{Places, cluster};
 
@@ -10,9 +13,19 @@ pub fn with(
     dry_run: bool,
     work: impl FnOnce(&mut cluster::Command) -> cluster::Result<Plan>,
 ) -> cluster::Result<Plan> {
-    let places = Places::system();
-    let plan =
-        work(&mut cluster::Command { places: &places, voice: &mut Steps, force, skip_offline, dry_run })?;
+    with_questions(false, force, skip_offline, dry_run, work)
+}
+
+/// With `asks`, a step that stops a service needs a confirmation. Standard error has to be a terminal then.
+pub fn with_questions(
+    asks: bool,
+    force: bool,
+    skip_offline: bool,
+    dry_run: bool,
+    work: impl FnOnce(&mut cluster::Command) -> cluster::Result<Plan>,
+) -> cluster::Result<Plan> {
+    let (places, voice) = (Places::system(), &mut Steps { asks: asks && !dry_run, confirmed: String::new() });
+    let plan = work(&mut cluster::Command { places: &places, voice, force, skip_offline, dry_run })?;
     if dry_run {
         print!("{plan}");
     }
@@ -29,9 +42,29 @@ pub fn finish(command: &str, outcome: Result<(), commands::Problem>) -> std::pro
 }
 
 /// Tells each step when it begins.
-struct Steps;
+struct Steps {
+    asks: bool,
+    confirmed: String,
+}
+
+/// Reads from the terminal of standard error, because standard input has carried an invitation.
+fn agrees() -> std::io::Result<bool> {
+    eprint!("Continue? [y/N] ");
+    let (terminal, mut answer) =
+        (std::fs::File::from(std::io::stderr().as_fd().try_clone_to_owned()?), String::new());
+    BufReader::new(terminal).read_line(&mut answer)?;
+    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
+}
 
 impl Voice for Steps {
+    fn confirm(&mut self, host: &str, text: &str) -> bool {
+        if std::mem::replace(&mut self.confirmed, text.to_owned()) == text {
+            return true;
+        }
+        self.warn(host, text);
+        !self.asks || agrees().unwrap_or(false)
+    }
+
     fn begin(&mut self, step: &Step) {
         println!("  {step}");
     }

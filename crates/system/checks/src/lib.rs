@@ -7,6 +7,7 @@ mod access;
 pub mod active;
 mod config;
 mod host;
+mod joining;
 mod needs;
 mod network;
 mod ports;
@@ -24,6 +25,7 @@ use api::{ComparedItem, HostIssue, Impact};
 use serde::{Deserialize, Serialize};
 
 use host::Host;
+pub use joining::exclusive_units;
 pub use needs::Call;
 use needs::Need;
 

@@ -57,6 +57,8 @@ pub struct Facts {
     pub rejoins: bool,
     /// The systemd units that its configuration guards. Absent from releases up to 0.4.0, which have no guards.
     pub guarded_units: Option<Vec<String>>,
+    /// It knows [`crate::wire::Request::FindCopies`], which releases up to 0.5.0 do not.
+    pub finds_copies: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -137,6 +139,7 @@ pub fn gather(places: &Places, asked: &[String]) -> Facts {
     let version = corosync_version();
     Facts {
         rejoins: true,
+        finds_copies: true,
         guarded_units: Some(crate::operations::unit_guards::configured(places)),
         release: env!("CARGO_PKG_VERSION").to_owned(),
         clock: now(),

@@ -101,6 +101,12 @@ pub(crate) fn redeem(places: &Places, secret: &Secret, key: &str) -> io::Result<
     change(places, |given| Ok(take(given, &secret.digest(), key, now())))
 }
 
+/// Whether the host with this key could redeem it.
+pub(crate) fn check(places: &Places, secret: &Secret, key: &str) -> io::Result<Result<(), Invalid>> {
+    let mut given: Vec<Given> = files::load(&places.invitations())?.unwrap_or_default();
+    Ok(take(&mut given, &secret.digest(), key, now()))
+}
+
 fn take(given: &mut [Given], digest: &str, key: &str, now: i64) -> Result<(), Invalid> {
     let one = given.iter_mut().find(|one| one.digest == digest).ok_or(Invalid::Unknown)?;
     if one.until <= now {

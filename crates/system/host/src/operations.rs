@@ -2,6 +2,7 @@
 
 mod address;
 mod admission;
+pub(crate) mod copies;
 mod firewall;
 mod leave;
 mod loaded;
@@ -60,6 +61,12 @@ pub fn perform(places: &Places, request: Request) -> Reply {
         Request::Certificate(job) => Ok(Answer::Content(qdevice::perform(places, job)?)),
         Request::Report { from, to, masks, with_logs } => report(places, &from, &to, &masks, with_logs),
         Request::OpenPorts => Ok(firewall::open().map_or(Answer::Done, Answer::Note)),
+        Request::ExclusiveUnits { node, invitation } => {
+            invitation.iter().try_for_each(|(secret, key)| trust::check_invitation(places, secret, key))?;
+            Ok(Answer::Units(copies::exclusive(places, &node)?))
+        }
+        Request::FindCopies(units) => Ok(Answer::Units(copies::find(&units)?)),
+        Request::StopCopies(units) => Ok(copies::stop(&units).map(|()| Answer::Done)?),
         Request::GuardUnits(units) => Ok(unit_guards::install(places, &units)),
         Request::Run(job @ Job::StopRemote) => units::run(places, job).map(|()| unit_guards::release(places)),
         Request::Run(job) => units::run(places, job).map(|()| Answer::Done),

@@ -42,6 +42,12 @@ pub trait Voice {
     fn done(&mut self, step: &Step, host: &str);
     fn note(&mut self, host: &str, text: &str);
 
+    /// Reports what a step will interrupt, and returns whether to go on.
+    fn confirm(&mut self, host: &str, text: &str) -> bool {
+        self.warn(host, text);
+        true
+    }
+
     fn warn(&mut self, host: &str, text: &str) {
         self.note(host, &format!("Warning: {text}"));
     }

@@ -158,15 +158,21 @@ impl Service {
                 Err(Refusal::new(Reason::Denied, format!("{caller} is not a node of this host's cluster")))
             }
             (Some(_), request) => self.perform(request).await,
-            (None, request @ (Request::Enter { .. } | Request::Adopt { .. })) => {
-                self.stranger(request, peer.ip()).await
-            }
+            (
+                None,
+                request @ (Request::Enter { .. }
+                | Request::Adopt { .. }
+                | Request::ExclusiveUnits { invitation: Some(_), .. }),
+            ) => self.stranger(request, peer.ip()).await,
             (None, _) => Err(refuse(&identity, &facts::nodes(&self.places), key.as_deref())),
         };
         let from = caller.map_or_else(|| peer.ip().to_canonical().to_string(), str::to_owned);
         match &reply {
             Ok(_) => tracing::info!(from, "{summary}"),
-            Err(refusal) => tracing::warn!(from, why = refusal.text, "refused or failed: {summary}"),
+            // further lines quote a program, and only the daemon can mask its secrets
+            Err(refusal) => {
+                tracing::warn!(from, why = refusal.text.lines().next(), "refused or failed: {summary}")
+            }
         }
         timeout(GREETING, wire::send(&mut stream, reply)).await??;
         // the other side may have gone already

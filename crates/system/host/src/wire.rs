@@ -76,6 +76,16 @@ pub enum Request {
     FetchSecrets,
     /// Guards these systemd units, and disables them at boot. From 0.5.0 on.
     GuardUnits(Vec<String>),
+    /// The units that must not run on this new node. A host that is not known yet gives its invitation and its key. This and the
+    /// next two exist from 0.6.0 on.
+    ExclusiveUnits {
+        node: String,
+        invitation: Option<(Secret, String)>,
+    },
+    /// Which of these units run.
+    FindCopies(Vec<String>),
+    /// Stop and disable these units, on a host whose cluster manager does not run.
+    StopCopies(Vec<String>),
     PutSecrets(Secrets),
     RemoveSecrets {
         resource: String,
@@ -234,6 +244,7 @@ pub enum Answer {
     Content(Secret),
     Booth(Booth),
     Unit(api::UnitOnHost),
+    Units(Vec<String>),
 }
 
 /// A host's reason for not doing something.
@@ -287,6 +298,8 @@ impl Request {
             | Request::CheckLoaded
             | Request::FetchBooth { .. }
             | Request::FetchSecrets
+            | Request::ExclusiveUnits { .. }
+            | Request::FindCopies(_)
             | Request::Status { .. }
             | Request::Report { .. }
             | Request::AwaitOnline { .. }
@@ -315,7 +328,7 @@ impl Request {
             Request::Run(Job::Start) => 15 * 60,
             Request::Run(_) | Request::Forget { .. } | Request::SelfFencing { .. } => 150,
             Request::Report { .. } | Request::Certificate(_) => 300,
-            Request::Unit { action: api::UnitAction::Stop, .. } => 30 * 60,
+            Request::Unit { action: api::UnitAction::Stop, .. } | Request::StopCopies(_) => 30 * 60,
             Request::AwaitOnline { seconds, .. } => seconds.saturating_add(30),
             _ => 60,
         })
@@ -356,6 +369,9 @@ impl fmt::Display for Request {
             Request::Run(Job::StopRemote) => "stop and disable the remote daemon, and remove its key",
             Request::FetchSecrets => "read the secret parameters",
             Request::GuardUnits(_) => "let only the cluster start the guarded units",
+            Request::ExclusiveUnits { .. } => "list the units of the cluster's services",
+            Request::FindCopies(_) => "look for copies of the cluster's services",
+            Request::StopCopies(units) => return write!(f, "stop and disable {}", units.join(", ")),
             Request::RemoveSecrets { .. } => "remove a secret parameter",
             Request::PutSites(Some(_)) => "write the disaster-recovery configuration",
             Request::PutSites(None) => "remove the disaster-recovery configuration",

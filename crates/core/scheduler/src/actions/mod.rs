@@ -18,6 +18,8 @@ use crate::model::{ActionId, Index, Model, ResourceId};
 #[cfg(test)]
 mod tests;
 
+pub use probe::may_be_discovered;
+
 /// What only this stage keeps in the model.
 #[derive(Default)]
 pub struct Extra {

@@ -243,7 +243,7 @@ fn contains_guest(model: &Model<'_>, resource: ResourceId) -> bool {
 }
 
 /// What `resource-discovery` says.
-fn may_be_discovered(model: &Model<'_>, resource: ResourceId, node: NodeId) -> bool {
+pub fn may_be_discovered(model: &Model<'_>, resource: ResourceId, node: NodeId) -> bool {
     let top = model.top_of(resource);
     let it = &model.resources[resource];
     let entry = it.allowed.get(node);

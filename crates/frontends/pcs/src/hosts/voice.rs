@@ -41,6 +41,9 @@ fn wording(action: &Action, hosts: &str) -> Option<(String, String)> {
         Request::Run(Job::StopRemote) => {
             (format!("Stopping pacemaker_remote and removing its key on {hosts}..."), "Succeeded".to_owned())
         }
+        Request::StopCopies(units) => {
+            (format!("Stopping {} on {hosts}...", units.join(", ")), "Succeeded".to_owned())
+        }
         Request::PutBooth(_) => {
             ("Sending booth configuration to cluster nodes...".to_owned(), "Booth config saved".to_owned())
         }

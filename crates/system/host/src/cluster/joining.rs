@@ -10,7 +10,7 @@ use crate::fleet::{self, Fleet, Trouble};
 use crate::identity::{Identity, host_name};
 use crate::invitation::Invitation;
 use crate::plan::{Action, Plan};
-use crate::wire::{Answer, Request, Shared};
+use crate::wire::{Answer, File, Request, Shared};
 use crate::{Secret, node_names, now};
 
 impl Command<'_> {
@@ -39,14 +39,12 @@ impl Command<'_> {
         };
         if identity.fingerprint() != invitation.fingerprint || !self.is_accepted()? {
             self.judge_self(&name)?;
+            let host = identity.entry(&address, crate::PORT);
+            let stop = Vec::from_iter(self.stop_own_copies(invitation, &name, &host.key)?);
             if self.dry_run {
-                return Ok(members::add(&newcomer, "", &Shared::new(), Vec::new(), &Looked::new(), after));
+                return Ok(members::add(&newcomer, "", &Shared::new(), stop, &Looked::new(), after));
             }
-            let request = Request::Enter {
-                secret: invitation.secret.clone(),
-                name: name.clone(),
-                host: identity.entry(&address, crate::PORT),
-            };
+            let request = Request::Enter { secret: invitation.secret.clone(), name: name.clone(), host };
             let contact =
                 fleet::first_contact(&invitation.address, invitation.port, &invitation.fingerprint, &request);
             let Answer::Trust(trust) = contact.map_err(told)? else {
@@ -101,12 +99,18 @@ impl Command<'_> {
         problems.extend(super::corosync2::problems(&looked, &whole));
         self.fit_tie_breaker(&mut whole, &looked);
         let conf = whole.to_string();
-        let inherited = inherited(&fleet, &keeper, newcomer, &whole, &looked, &mut problems);
+        let mut inherited = inherited(&fleet, &keeper, newcomer, &whole, &looked, &mut problems);
         let uuid = whole.cluster_uuid().map(str::to_owned);
         if uuid.is_none() || facts.cluster.as_ref().and_then(|cluster| cluster.uuid.clone()) != uuid {
             problems.extend(preflight::of_membership(&newcomer.name, facts, &Secret::from(&conf).digest()));
         }
         self.weigh(problems)?;
+        // when the command is repeated on a running node, its services are the cluster's own
+        if !facts.manager_runs
+            || facts.digests.get(&File::CorosyncConf) != Some(&Secret::from(&conf).digest())
+        {
+            inherited.extend(self.stop_copies(&fleet, &newcomer.name, &looked)?);
+        }
         let mut plan = members::add(newcomer, &conf, &shared, inherited, &looked, after);
         turn.renew_in(&mut plan);
         self.carry_out(&fleet, &plan)?;

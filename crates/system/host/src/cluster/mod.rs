@@ -2,6 +2,7 @@
 //! against it at once, and then does what is missing.
 
 mod address;
+mod copies;
 mod corosync2;
 mod joining;
 pub mod members;

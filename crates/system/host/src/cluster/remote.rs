@@ -5,7 +5,7 @@ use super::{Command, Result, shared};
 use crate::facts::Facts;
 use crate::fleet::Fleet;
 use crate::hosts::Hosts;
-use crate::plan::Plan;
+use crate::plan::{Action, Plan};
 use crate::wire::{File, Job, Request};
 use crate::{Secret, now};
 
@@ -25,7 +25,9 @@ impl Command<'_> {
             .remove(&File::PacemakerKey)
             .map_or_else(|| Secret::random(KEY_LENGTH), Ok)?;
         self.weigh(looked.get(name).and_then(|facts| objection(name, facts, &key)).into_iter().collect())?;
-        let plan = plan(name, key, &looked);
+        let is_new = looked.get(name).is_some_and(|it| !it.remote_runs || !has_key(it, &key));
+        let stop = if is_new { self.stop_copies(&fleet, name, &looked)? } else { None };
+        let plan = plan(name, key, stop, &looked);
         self.carry_out(&fleet, &plan)?;
         if is_back {
             self.announce(&fleet, known)?;
@@ -81,11 +83,12 @@ fn objection(name: &str, facts: &Facts, key: &Secret) -> Option<Problem> {
     Some(Problem::new(name, weight, text))
 }
 
-fn plan(name: &str, key: Secret, looked: &Looked) -> Plan {
+fn plan(name: &str, key: Secret, stop: Option<Action>, looked: &Looked) -> Plan {
     let lacking: Vec<String> =
         looked.iter().filter(|(_, facts)| !has_key(facts, &key)).map(|(host, _)| host.clone()).collect();
     let remote: Vec<String> = looked.keys().filter(|host| *host == name).cloned().collect();
     let mut plan = Plan::default();
+    stop.into_iter().for_each(|it| plan.add(&remote, it));
     plan.then(&lacking, Request::Put { file: File::PacemakerKey, content: key, replaces: None });
     plan.then(&remote, Request::OpenPorts);
     super::members::guard_units(&mut plan, name, looked);

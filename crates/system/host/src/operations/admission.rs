@@ -32,7 +32,7 @@ fn may_write_all(places: &Places, user: &User) -> io::Result<bool> {
 }
 
 /// The live CIB, or else the stored one; `None` on a host outside any cluster.
-fn cib(places: &Places) -> io::Result<Option<String>> {
+pub(super) fn cib(places: &Places) -> io::Result<Option<String>> {
     let is_node = !facts::nodes(places).is_empty();
     // the CIB that it gets is filtered by the ACLs for its name, which may hide the ACLs themselves
     if !is_node && places.pacemaker_key().exists() && units::is_remote_node() {

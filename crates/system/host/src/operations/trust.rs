@@ -17,19 +17,24 @@ pub fn enter(places: &Places, secret: &Secret, name: &str, host: Host) -> Reply 
              on a member first; otherwise give this one a unique name"
         )));
     }
-    redeem(places, secret, &host.key)?.map_err(|why| {
-        denied(match why {
-            Invalid::Unknown => "this invitation is not known here",
-            Invalid::Expired => {
-                "this invitation has expired: 'systole host invite' on a member prints a new one"
-            }
-            Invalid::Used => {
-                "this invitation was used by another host: 'systole host invite' on a member prints a new one"
-            }
-        })
-    })?;
+    redeem(places, secret, &host.key)?.map_err(refusal)?;
     admit(places, name, host)
         .inspect(|_| record(places, &format!("host {name} is now trusted, by an invitation")))
+}
+
+/// Does not use it up.
+pub(super) fn check_invitation(places: &Places, secret: &Secret, key: &str) -> Result<(), Refusal> {
+    crate::invitation::check(places, secret, key)?.map_err(refusal)
+}
+
+fn refusal(why: Invalid) -> Refusal {
+    denied(match why {
+        Invalid::Unknown => "this invitation is not known here",
+        Invalid::Expired => "this invitation has expired: 'systole host invite' on a member prints a new one",
+        Invalid::Used => {
+            "this invitation was used by another host: 'systole host invite' on a member prints a new one"
+        }
+    })
 }
 
 /// Makes a host one of the known ones, here and on the others.

@@ -42,7 +42,7 @@ pub(super) fn install(places: &Places, units: &[String]) -> Answer {
         }
         let is_stray = unit.is_active() && !guards.has_permit(name);
         Ok(is_stray.then(|| {
-            format!("{name} is running here: the cluster treats that as a second copy, unless it is cloned")
+            format!("{name} is running here: the cluster treats that as a second copy, unless it is cloned or unmanaged")
         }))
     };
     let warning =
