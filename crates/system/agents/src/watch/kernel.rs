@@ -115,16 +115,11 @@ fn mounts() -> io::Result<Entries> {
     let table = std::fs::read(MOUNT_TABLE)?;
     Ok(String::from_utf8_lossy(&table)
         .lines()
-        .filter_map(|line| Some(line.split(' ').nth(4)?.to_owned()))
+        .filter_map(|line| line.split(' ').nth(4).map(platform::mounts::unescape))
         .collect())
 }
 
-/// A directory as the mount table writes it.
+/// A directory as the mount table names it.
 pub(super) async fn mount_key(directory: &Path) -> Option<String> {
-    let path = tokio::fs::canonicalize(directory).await.ok()?.to_string_lossy().into_owned();
-    Some(
-        ['\\', ' ', '\t', '\n']
-            .into_iter()
-            .fold(path, |path, it| path.replace(it, &format!("\\{:03o}", u32::from(it)))),
-    )
+    Some(tokio::fs::canonicalize(directory).await.ok()?.to_string_lossy().into_owned())
 }
