@@ -133,13 +133,16 @@ impl Roll {
             let section = configuration.section_or_new("crm_config");
             configuration.append(section, "cluster_property_set", &[("id", SET)])
         });
-        let head =
-            (SET.to_owned(), serde_json::json!(Roll { nodes: Vec::new(), ..self.clone() }).to_string());
+        // an error may quote a masked URL, which the CIB would take for a request to keep a stored value
+        let text = |json: serde_json::Value| {
+            json.to_string().replace(api::MASKED, &api::MASKED.replacen('*', r"\u002a", 1))
+        };
+        let head = (SET.to_owned(), text(serde_json::json!(Roll { nodes: Vec::new(), ..self.clone() })));
         let visits = self
             .nodes
             .iter()
             .zip(1..)
-            .map(|(it, number)| (format!("{SET}-{number}"), serde_json::json!(it).to_string()));
+            .map(|(it, number)| (format!("{SET}-{number}"), text(serde_json::json!(it))));
         configuration.set_pairs(set, &Vec::from_iter([head].into_iter().chain(visits)));
     }
 

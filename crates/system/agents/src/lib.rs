@@ -26,7 +26,7 @@ use std::time::Duration;
 pub use plugin::Plugins;
 pub use process::Control;
 pub use search::SearchPath;
-pub use secrets::stashed_values;
+pub use secrets::{stashed_values, stashed_values_within};
 pub use systemd::Systemd;
 
 /// Kinds of agents (rule 4.1.1).

@@ -62,7 +62,7 @@ impl Agents {
                 "a fence agent is run with a fencing action, not as a resource agent",
             ),
         };
-        self.mask_secrets(outcome, &run.agent.kind, &run.resource, &run.parameters, &[]).await
+        self.mask_secrets(outcome, &run.agent.kind, &run.resource, &run.parameters).await
     }
 
     /// The result of a run that an earlier daemon has begun below a shim.
@@ -71,18 +71,17 @@ impl Agents {
             Class::Ocf => ocf_outcome(ended, run.timeout),
             _ => outcome(ended, "Resource agent", run.timeout, lsb_code),
         };
-        self.mask_secrets(outcome, &run.agent.kind, &run.resource, &run.parameters, &[]).await
+        self.mask_secrets(outcome, &run.agent.kind, &run.resource, &run.parameters).await
     }
 
-    /// Agents quote their parameters in error messages, which go to the log, the events and the CIB's status. `private`
-    /// names further secret parameters. The standard output of a successful run is an answer, and stays as it is.
-    pub async fn mask_secrets(
+    /// Masks the secrets that this run was given, also for a command that runs an agent without a cluster. The standard output
+    /// of a successful run is an answer, and stays as it is.
+    async fn mask_secrets(
         &self,
         mut outcome: Outcome,
         agent: &str,
         resource: &str,
         parameters: &BTreeMap<String, String>,
-        private: &[String],
     ) -> Outcome {
         if outcome.messages().all(|text| text.is_empty()) {
             return outcome;
@@ -97,9 +96,8 @@ impl Agents {
             return outcome;
         };
         let mut secrets = api::SecretValues::default();
-        let (hidden, public): (Vec<_>, Vec<_>) = parameters.iter().partition(|(name, value)| {
-            *value == api::STASHED || api::sounds_secret(name) || private.contains(name)
-        });
+        let (hidden, public): (Vec<_>, Vec<_>) =
+            parameters.iter().partition(|(name, value)| *value == api::STASHED || api::sounds_secret(name));
         for (name, value) in hidden {
             let value = stashed.get(name).and_then(Option::as_ref).unwrap_or(value);
             secrets.add(name, value);
@@ -270,7 +268,7 @@ impl Agents {
             Err(refusal) => return refusal,
         };
         let outcome = fence_outcome(outcome(ended, "Fence agent", run.timeout, |code| code));
-        self.mask_secrets(outcome, &run.agent, &run.device, &pairs, &[]).await
+        self.mask_secrets(outcome, &run.agent, &run.device, &pairs).await
     }
 
     /// How a fence agent is run that reads its parameters from standard input; `input` has its secrets filled in.
@@ -312,7 +310,7 @@ impl Agents {
         spec.identity = identity;
         let ended = process::execute(&spec, Control::default()).await;
         let outcome = outcome(ended, "Alert agent", timeout, |code| code);
-        self.mask_secrets(outcome, "", "", &environment.iter().cloned().collect(), &[]).await
+        self.mask_secrets(outcome, "", "", &environment.iter().cloned().collect()).await
     }
 
     /// Common part of every run (rule 4.2.1). `arguments`: the action for agents of classes `ocf` and `lsb`, nothing
@@ -517,7 +515,7 @@ fn fence_outcome(mut outcome: Outcome) -> Outcome {
     }
     if outcome.exit_reason.is_empty() {
         let last = outcome.stderr.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or_default();
-        outcome.exit_reason = last.trim().chars().take(500).collect();
+        outcome.exit_reason = last.trim().to_owned();
     }
     outcome
 }

@@ -11,6 +11,9 @@ use tokio::sync::Semaphore;
 /// Threads that may be waiting for the disk.
 static READERS: Semaphore = Semaphore::const_new(4);
 
+/// Masking reads all files. One that hangs must not use up the threads of the agents.
+static LISTER: Semaphore = Semaphore::const_new(1);
+
 /// The stashed ones of these parameters, each with its value if that can be read. `None` if the disk does not respond in time.
 pub(crate) async fn read(
     directory: &Path,
@@ -24,15 +27,31 @@ pub(crate) async fn read(
         return Some(BTreeMap::new());
     }
     let (directory, resource) = (directory.to_owned(), resource.to_owned());
+    let work =
+        move || names.iter().map(|name| (name.clone(), read_one(&directory, &resource, name))).collect();
+    on_disk(&READERS, timeout, work).await
+}
+
+async fn on_disk<T: Send + 'static>(
+    threads: &'static Semaphore,
+    timeout: Duration,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
     let values = async {
-        let turn = READERS.acquire().await;
+        let turn = threads.acquire().await;
         let work = move || {
             let _turn = turn;
-            names.iter().map(|name| (name.clone(), read_one(&directory, &resource, name))).collect()
+            work()
         };
         tokio::task::spawn_blocking(work).await.ok()
     };
     tokio::time::timeout(timeout, values).await.ok()?
+}
+
+/// [`stashed_values`], or `None` if the disk does not respond in time.
+pub async fn stashed_values_within(directory: &Path, timeout: Duration) -> Option<Vec<(String, String)>> {
+    let directory = directory.to_owned();
+    on_disk(&LISTER, timeout, move || stashed_values(&directory)).await
 }
 
 /// The names and values of all stashed parameters below `directory`, so that texts can be masked. It blocks on the disk.

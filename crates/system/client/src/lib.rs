@@ -178,6 +178,12 @@ impl Client {
         self.post("/notices", &serde_json::json!({ "text": text }))
     }
 
+    /// The text without the cluster's secrets.
+    pub fn mask(&mut self, text: &str) -> Result<String> {
+        let answer: serde_json::Value = self.post("/mask", &serde_json::json!({ "text": text }))?;
+        Ok(answer["text"].as_str().unwrap_or_default().to_owned())
+    }
+
     /// Inspects or changes a systemd unit on the hosts.
     pub fn ask_units(&mut self, request: &api::UnitRequest) -> Result<api::UnitReport> {
         // a unit may take long to stop

@@ -18,6 +18,7 @@ use platform::process::boot_time;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::alerts::Admitted;
+use crate::masking::Masker;
 use crate::operations::Operations;
 use crate::records::{Record, Records};
 use crate::remote::Links;
@@ -50,6 +51,7 @@ pub(crate) struct Job {
 /// Runs agents on the runtime that it is called in.
 pub(crate) struct AgentRuns {
     agents: Arc<Agents>,
+    masker: Arc<Masker>,
     results: mpsc::Sender<Input>,
     records: Arc<Records>,
     operations: Arc<Operations>,
@@ -64,13 +66,15 @@ impl AgentRuns {
     /// `directory`: for the records. `checkpoint`: none on a remote node.
     pub(crate) fn new(
         agents: Arc<Agents>,
+        masker: Arc<Masker>,
         results: mpsc::Sender<Input>,
         directory: &Path,
         checkpoint: Option<crate::checkpoint::Writer>,
     ) -> AgentRuns {
         AgentRuns {
             watchers: Arc::new(Watchers::new(&agents, directory.to_owned(), results.clone())),
-            units: Arc::new(Units::new(agents.systemd.clone(), directory)),
+            units: Arc::new(Units::new(agents.systemd.clone(), masker.clone(), directory)),
+            masker,
             agents,
             links: Links::new(results.clone()),
             results,
@@ -90,9 +94,11 @@ impl AgentRuns {
                 Task::FetchMetadata { id, agent } => self.fetch_metadata(id, agent),
                 Task::Cancel(id) => self.cancel(id),
                 Task::Remote { link, order } => self.links.order(link, order),
-                Task::Alert(admitted) => {
-                    drop(tokio::spawn(admitted.execute(self.agents.clone(), self.past.clone())))
-                }
+                Task::Alert(admitted) => drop(tokio::spawn(admitted.execute(
+                    self.agents.clone(),
+                    self.masker.clone(),
+                    self.past.clone(),
+                ))),
             }
         }
     }
@@ -134,7 +140,7 @@ impl AgentRuns {
     }
 
     fn run(&self, operation: AgentRun, asked: Instant) {
-        let cancelled = self.cancellable(operation.id);
+        let (cancelled, masker) = (self.cancellable(operation.id), self.masker.clone());
         let (agents, results, records, cancels) =
             (self.agents.clone(), self.results.clone(), self.records.clone(), self.cancels.clone());
         let (watchers, operations, past, units) =
@@ -153,12 +159,12 @@ impl AgentRuns {
                     } else {
                         run_monitor(&agents, run, Record::of(&operation), &records, cancelled).await
                     };
-                    let outcome =
-                        metadata::mask_private(&agents, &run.agent, &run.resource, &run.parameters, outcome)
-                            .await;
+                    let outcome = masker
+                        .outcome(without_unused_output(outcome), Some((&run.agent, &run.parameters)))
+                        .await;
                     log_failure(&run.resource, &run.action, &outcome);
                     past.observe(run, &outcome);
-                    evidence::collect(&agents, run, &outcome, &past);
+                    evidence::collect(run, &outcome, &past);
                     outcome
                 }
                 Err(error) => broken_definition(error.to_string()),
@@ -178,7 +184,7 @@ impl AgentRuns {
     }
 
     fn fence(&self, run: FenceRun, asked: Instant) {
-        let cancelled = self.cancellable(run.id);
+        let (cancelled, masker) = (self.cancellable(run.id), self.masker.clone());
         let (agents, results, cancels) = (self.agents.clone(), self.results.clone(), self.cancels.clone());
         tokio::spawn(async move {
             let id = run.id;
@@ -193,7 +199,7 @@ impl AgentRuns {
                 agents.fence(&run, Control { cancelled: Some(cancelled), ..Control::default() }).await;
             let agent = Agent { class: agents::Class::Stonith, provider: None, kind: run.agent.clone() };
             let parameters = run.input.into_iter().filter(|(name, _)| name != "action").collect();
-            let outcome = metadata::mask_private(&agents, &agent, &run.device, &parameters, outcome).await;
+            let outcome = masker.outcome(outcome, Some((&agent, &parameters))).await;
             log_failure(&run.agent, "fence", &outcome);
             lock(&cancels).remove(&id);
             let _ = results.send(Input::FenceDone(result(id, outcome, queued))).await;
@@ -273,9 +279,24 @@ fn broken_definition(reason: String) -> Outcome {
     }
 }
 
+fn is_routine(outcome: &Outcome) -> bool {
+    outcome.status == Status::Done && matches!(outcome.exit_code, 0 | 7 | 8)
+}
+
+/// Many agents print something in each monitor. Only the debug log would show that, so it is not worth reading the secrets for.
+fn without_unused_output(outcome: Outcome) -> Outcome {
+    let is_active = is_routine(&outcome) && outcome.exit_code != agents::exit_code::NOT_RUNNING;
+    if !is_active || !outcome.exit_reason.is_empty() || tracing::enabled!(tracing::Level::DEBUG) {
+        return outcome;
+    }
+    // the standard output of a success may be an answer
+    let stdout = if outcome.exit_code == agents::exit_code::OK { outcome.stdout } else { String::new() };
+    Outcome { stdout, stderr: String::new(), ..outcome }
+}
+
 /// Rule 4.2.6.
 fn log_failure(subject: &str, action: &str, outcome: &Outcome) {
-    if outcome.status == Status::Done && matches!(outcome.exit_code, 0 | 7 | 8) {
+    if is_routine(outcome) {
         tracing::debug!(subject, action, stderr = %shown(&outcome.stderr), "agent exited");
         return;
     }
@@ -372,8 +393,14 @@ mod tests {
             };
             let (results, mut received) = mpsc::channel(1);
             let input = runtime.block_on(async {
-                AgentRuns::new(Arc::default(), results, directory.path(), None)
-                    .run(operation, Instant::now());
+                AgentRuns::new(
+                    Arc::default(),
+                    Masker::of_configuration(None),
+                    results,
+                    directory.path(),
+                    None,
+                )
+                .run(operation, Instant::now());
                 received.recv().await
             });
             let Some(Input::OperationDone(outcome)) = input else { panic!("{input:?}") };

@@ -65,7 +65,12 @@ impl Drop for Admitted {
 
 impl Admitted {
     /// Runs the agent to its end; a failure is logged, and shown with the host checks.
-    pub(crate) async fn execute(self, agents: Arc<Agents>, record: Arc<crate::checks::Record>) {
+    pub(crate) async fn execute(
+        self,
+        agents: Arc<Agents>,
+        masker: Arc<crate::masking::Masker>,
+        record: Arc<crate::checks::Record>,
+    ) {
         let AlertRun { alert, path, environment, timeout, timestamp_format, at } = &self.run;
         let mut environment = environment.clone();
         let stamp = timestamp(timestamp_format, *at);
@@ -84,6 +89,7 @@ impl Admitted {
         };
         let limit = Duration::from_millis(*timeout);
         let outcome = agents.alert(PathBuf::from(path), &environment, limit, identity).await;
+        let outcome = masker.outcome(outcome, None).await;
         record.observe_alert(path, &outcome);
         if (outcome.status, outcome.exit_code) == (Status::Done, 0) {
             tracing::debug!(alert, path, "alert agent exited");

@@ -1,6 +1,7 @@
 //! The journal: what happened on this node, kept in memory for those who watch, with texts for people.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use api::{Event, PlanTimes, Severity};
@@ -23,6 +24,7 @@ pub(crate) struct Journal {
     new_reader: Notify,
     plans: Mutex<PlanClock>,
     phrases: Mutex<Phrases>,
+    configurations: AtomicU64,
 }
 
 /// Measures plans from their announcement until the cluster is settled or the next plan takes over.
@@ -204,6 +206,7 @@ impl Journal {
             new_reader: Notify::new(),
             plans: Mutex::default(),
             phrases: Mutex::new(Phrases::new(node)),
+            configurations: AtomicU64::new(0),
         }
     }
 
@@ -227,6 +230,11 @@ impl Journal {
     /// Waits until nobody does.
     pub(crate) async fn unfollowed(&self) {
         self.newest.closed().await;
+    }
+
+    /// Grows whenever the configuration may have changed. It stays 0 on a remote host.
+    pub(crate) fn configurations(&self) -> u64 {
+        self.configurations.load(Ordering::SeqCst)
     }
 
     pub(crate) fn newest(&self) -> u64 {
@@ -357,7 +365,9 @@ impl Journal {
         if entries.len() >= KEPT {
             entries.pop_front();
         }
-        entries.push_back(Arc::new(Entry { sequence, time_ms, severity, kind, content }));
+        let entry = Entry { sequence, time_ms, severity, kind, content };
+        self.configurations.fetch_add(entry.may_change_rights().into(), Ordering::SeqCst);
+        entries.push_back(Arc::new(entry));
         drop(entries);
         self.newest.send_replace(sequence);
     }

@@ -27,6 +27,7 @@ mod handover;
 mod journal;
 mod load;
 mod logging;
+mod masking;
 mod memory;
 mod operations;
 pub mod pacemaker;

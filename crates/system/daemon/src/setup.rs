@@ -108,8 +108,15 @@ async fn serve(
     let is_restart = before.checkpoint.is_some();
     let follows_crash = !checkpoint::take_orderly_end(&paths.running) && is_restart;
     let checkpoint = checkpoint::Writer::start(paths.running.clone(), &before).map_err(unusable)?;
-    let executor =
-        AgentRuns::new(agents.clone(), results_in.clone(), &paths.running, Some(checkpoint.clone()));
+    let (commands_in, commands) = mpsc::channel(256);
+    let masker = crate::masking::Masker::new(agents.clone(), commands_in.clone(), journal.clone());
+    let executor = AgentRuns::new(
+        agents.clone(),
+        masker.clone(),
+        results_in.clone(),
+        &paths.running,
+        Some(checkpoint.clone()),
+    );
     let (jobs, leftovers) = executor.inherit();
     let mut found = Storage::new(&paths.cib).read();
     let changes = crate::changes::read(&paths.state).unwrap_or_else(|problem| {
@@ -141,7 +148,6 @@ async fn serve(
         start: Some(crate::event_log::start(&paths.state, start)),
     };
 
-    let (commands_in, commands) = mpsc::channel(256);
     let (orders_in, orders) = mpsc::unbounded_channel();
     if !paths.shared {
         // nodes that share a machine would each take the load of all for its own
@@ -163,6 +169,7 @@ async fn serve(
         commands: commands_in.clone(),
         journal: journal.clone(),
         agents,
+        masker,
         paths: Arc::new(paths.clone()),
         start,
         problems,

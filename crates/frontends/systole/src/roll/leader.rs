@@ -72,6 +72,16 @@ fn lead(order: &Order) -> Result<(), Problem> {
     }
 }
 
+/// A host's answer about the script quotes its output, which goes into the log and the configuration.
+fn masked(session: &mut Session, job: &Job, text: String) -> String {
+    if !matches!(job, Job::Update { .. }) {
+        return text;
+    }
+    // quoted lines are indented
+    let own_lines = || Vec::from_iter(text.lines().filter(|it| !it.starts_with(' '))).join("\n");
+    session.client().ok().and_then(|it| it.mask(&text).ok()).unwrap_or_else(own_lines)
+}
+
 impl Leader<'_> {
     fn visit_all(&mut self) -> Result<(), Problem> {
         if self.roll.seen.is_none() {
@@ -250,7 +260,9 @@ impl Leader<'_> {
             {
                 return Err(failed(alarm.text));
             }
-            let note = hosts::pending(node, job.clone())?;
+            let note = hosts::pending(node, job.clone())
+                .map_err(|it| Problem::new(it.code, masked(session, job, it.message)))?;
+            let note = note.map(|it| masked(session, job, it));
             let inhibited = note.clone().filter(|it| it.starts_with(INHIBITED));
             if std::mem::replace(&mut roll.inhibited, inhibited) != roll.inhibited && now.live.quorate {
                 session.edit(steps::CLIENT, |it| guard(it).map(|()| roll.write(it)))?;

@@ -1,4 +1,4 @@
-//! Passwords in URLs: `scheme://user:PASSWORD@host`.
+//! Passwords in URLs: `scheme://user:PASSWORD@host`, and parameters with a secret name, as in `?token=PASSWORD`.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -6,11 +6,28 @@ use std::ops::Range;
 /// The byte ranges of the passwords of all URLs in a text, in ascending order.
 pub fn url_passwords(text: &str) -> impl Iterator<Item = Range<usize>> {
     let mut next = 0;
-    text.split("://").filter_map(move |piece| {
+    text.split("://").flat_map(move |piece| {
         let start = next;
         next += piece.len() + "://".len();
-        let found = (start > 0).then(|| password(piece))??;
-        Some(start + found.start..start + found.end)
+        let url = piece.split(|c: char| c.is_whitespace() || ['"', '<', '>'].contains(&c)).next();
+        let url = url.filter(|_| start > 0).unwrap_or_default();
+        let own = password(url);
+        let query = query_secrets(url, own.as_ref().map_or(0, |it| it.end));
+        own.into_iter().chain(query).map(move |it| start + it.start..start + it.end)
+    })
+}
+
+/// The values of the secret parameters in a query that begins after `from`. In XML, `&amp;` separates them.
+fn query_secrets(url: &str, from: usize) -> impl Iterator<Item = Range<usize>> {
+    let mut next = url[from..].find('?').map_or(url.len(), |at| from + at + 1);
+    // without the punctuation of a sentence or a command around it
+    let query =
+        url[next..].split('\'').next().unwrap_or_default().trim_end_matches([')', ',', '.', ':', '\\']);
+    query.split(['&', ';', '#']).filter_map(move |pair| {
+        let end = next + pair.len();
+        next = end + 1;
+        let (name, value) = pair.split_once('=')?;
+        (super::sounds_secret(name) && !value.is_empty()).then(|| end - value.len()..end)
     })
 }
 
@@ -20,9 +37,8 @@ pub fn mask_urls(text: &str) -> Cow<'_, str> {
 }
 
 /// The password in the text after `://`. Users often leave `@`, `/`, `?` and `#` in it unescaped.
-fn password(text: &str) -> Option<Range<usize>> {
+fn password(url: &str) -> Option<Range<usize>> {
     const AFTER_HOST: [char; 3] = ['/', '?', '#'];
-    let url = text.split(|c: char| c.is_whitespace() || ['"', '<', '>'].contains(&c)).next()?;
     let (user, rest) = url.split_once(':')?;
     if user.contains(AFTER_HOST) || user.contains('[') {
         return None;
@@ -41,6 +57,17 @@ fn password(text: &str) -> Option<Range<usize>> {
 mod tests {
     use super::*;
     use crate::MASKED;
+
+    #[test]
+    fn secret_parameters_of_a_query_are_masked() {
+        for text in [
+            "http://host/health?token=PW",
+            "it fails (https://joe:PW@host:81/?a=1&api_key=PW&b=2&amp;password=PW), as before",
+            "check 'http://host?access_token=PW'; http://host/?token=&token_file=a",
+        ] {
+            assert_eq!(mask_urls(&text.replace("PW", "a.b-c%3D=")), text.replace("PW", MASKED));
+        }
+    }
 
     #[test]
     fn only_passwords_are_masked() {

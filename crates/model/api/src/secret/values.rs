@@ -53,7 +53,7 @@ impl SecretValues {
             self.add("password", &text[password.clone()]);
             // the scheme and the user
             let mut before = text[..password.start].rsplitn(2, "://");
-            self.allow(before.next().unwrap_or_default());
+            self.allow(before.next().and_then(|it| it.split([':', '?']).next()).unwrap_or_default());
             self.allow(last_word(before.next().unwrap_or_default()));
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agents::{Agent, Agents, Outcome};
+use agents::{Agent, Agents};
 use cluster::AgentMetadata;
 use platform::FileMark;
 
@@ -63,26 +63,6 @@ pub(crate) async fn private_names(
         names.extend(parameters.filter(|it| it.private).map(|it| it.name));
     }
     (names, is_complete)
-}
-
-/// Masks the values of private parameters in an agent's messages. While its metadata is overdue, all are private.
-pub(crate) async fn mask_private(
-    agents: &Arc<Agents>,
-    agent: &Agent,
-    resource: &str,
-    parameters: &BTreeMap<String, String>,
-    mut outcome: Outcome,
-) -> Outcome {
-    let own =
-        || parameters.iter().filter(|(name, value)| !name.starts_with("CRM_meta_") && !value.is_empty());
-    if !outcome.messages().any(|text| own().any(|(_, value)| text.contains(value))) {
-        return outcome;
-    }
-    let private = match private_names(agents, [agent.clone()]).await {
-        (names, true) => names,
-        (_, false) => own().map(|(name, _)| name.clone()).collect(),
-    };
-    agents.mask_secrets(outcome, &agent.kind, resource, parameters, &private).await
 }
 
 fn mark(agents: &Agents, agent: &Agent) -> Option<FileMark> {

@@ -52,9 +52,24 @@ pub(super) struct HostNotice {
     responses((status = 200, body = Done), (status = 403, body = Problem)))]
 pub(super) async fn notice(caller: Caller, Sent(notice): Sent<HostNotice>) -> Answer<Json<Done>> {
     permit(&caller, !caller.client.restricted, "only root and hacluster may add an event")?;
-    let text: String = view::plain::plain(&notice.text).chars().take(1000).collect();
+    let text: String =
+        view::plain::plain(&caller.context.masker.text(&notice.text).await).chars().take(1000).collect();
     caller.context.journal.daemon(Severity::Notice, text);
     Ok(Json(Done::default()))
+}
+
+#[derive(serde::Serialize, Deserialize, utoipa::ToSchema)]
+pub(super) struct Text {
+    text: String,
+}
+
+/// Masks the cluster's secrets in a text, as a roll does with the output of its script.
+#[utoipa::path(post, path = "/v1/mask", request_body = Text,
+    responses((status = 200, body = Text), (status = 403, body = Problem)))]
+pub(super) async fn mask(caller: Caller, Sent(given): Sent<Text>) -> Answer<Json<Text>> {
+    // the answer would confirm a guessed secret
+    permit(&caller, !caller.client.restricted, "only root and hacluster may have a text masked")?;
+    Ok(Json(Text { text: caller.context.masker.text(&given.text).await }))
 }
 
 /// Starts or stops the cluster services of another node, as `pcs cluster start` and `pcs cluster stop` do.

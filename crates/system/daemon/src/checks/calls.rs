@@ -3,17 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use agents::{Agents, Class, Control, Outcome, Run, Status, exit_code};
+use agents::{Class, Control, Outcome, Run, Status, exit_code};
 use api::{HostIssue, Impact};
 use checks::Call;
 
 use super::record::{is_running, now, reason};
 use crate::agent_runs::evidence;
-use crate::agent_runs::metadata::mask_private;
 use crate::api::Context;
 
 /// `validate-all`, and a probe.
-pub(super) async fn verify(agents: &Arc<Agents>, id: &str, call: &Call) -> Vec<HostIssue> {
+pub(super) async fn verify(context: &Context, id: &str, call: &Call) -> Vec<HostIssue> {
     let mut found = Vec::new();
     let issue = |kind: &str, outcome: &Outcome| {
         let (impact, note) = match outcome.status {
@@ -26,12 +25,12 @@ pub(super) async fn verify(agents: &Arc<Agents>, id: &str, call: &Call) -> Vec<H
         let text = format!("the agent's {kind} of {id} fails ({}){note}", reason(outcome));
         HostIssue::new(kind, "", impact, text, format!("fix that, then run 'systole verify {id}'"))
     };
-    let validated = run(agents, call, "validate-all").await;
+    let validated = run(context, call, "validate-all").await;
     let is_valid = |it: &Outcome| {
         it.status == Status::Done && [exit_code::OK, exit_code::UNIMPLEMENTED].contains(&it.exit_code)
     };
     found.extend(validated.filter(|it| !is_valid(it)).map(|it| issue("validation", &it)));
-    if let Some(probe) = if call.probe { run(agents, call, "monitor").await } else { None } {
+    if let Some(probe) = if call.probe { run(context, call, "monitor").await } else { None } {
         if is_running(&probe) {
             found.push(super::strays::issue(id));
         } else if (probe.status, probe.exit_code) != (Status::Done, exit_code::NOT_RUNNING)
@@ -47,14 +46,14 @@ pub(super) async fn verify(agents: &Arc<Agents>, id: &str, call: &Call) -> Vec<H
 pub(super) async fn ask_service(context: &Context, id: &str, call: &Call) -> Vec<HostIssue> {
     let mut found = checks::active::issues(id, call).await;
     for it in &mut found {
-        let text = it.text.replacen(" fails: ", " fails:\n", 1);
-        it.text = evidence::masked(context, vec![text]).await.concat().replace('\n', " ");
+        let text = it.text.replacen(" fails: ", " fails:\n", 1).replacen(" skipped: ", " skipped:\n", 1);
+        it.text = evidence::published(&context.masker, &text).await.replace('\n', " ");
     }
     found
 }
 
 /// `None` if the agent has no such action.
-async fn run(agents: &Arc<Agents>, call: &Call, action: &str) -> Option<Outcome> {
+async fn run(context: &Context, call: &Call, action: &str) -> Option<Outcome> {
     let agent: agents::Agent = call.agent.parse().ok()?;
     let mut parameters = call.parameters.clone();
     parameters.insert("crm_feature_set".to_owned(), cluster::join::FEATURE_SET.to_owned());
@@ -72,8 +71,8 @@ async fn run(agents: &Arc<Agents>, call: &Call, action: &str) -> Option<Outcome>
         interval: Duration::ZERO,
         spare_group: false,
     };
-    let outcome = agents.run(&run, Control::default()).await;
-    Some(mask_private(agents, &run.agent, &run.resource, &run.parameters, outcome).await)
+    let outcome = context.agents.run(&run, Control::default()).await;
+    Some(context.masker.outcome(outcome, Some((&run.agent, &run.parameters))).await)
 }
 
 /// A test event for each recipient of these alerts, or of all.

@@ -124,7 +124,8 @@ async fn on_disk<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -
 async fn send_evidence(context: Context, record: Arc<Record>) {
     loop {
         record.has_evidence.notified().await;
-        for text in evidence::masked(&context, record.take_evidence()).await {
+        for text in record.take_evidence() {
+            let text = evidence::published(&context.masker, &text).await;
             let _ = timeout(PATIENCE, ask(&context, Request::Checks(CheckRequest::Evidence(text)))).await;
         }
     }
@@ -253,7 +254,7 @@ impl Checker {
                     let (context, record, checked) =
                         (self.context.clone(), self.record.clone(), checked.clone());
                     running.spawn(async move {
-                        let mut issues = calls::verify(&context.agents, &checked.id, &call).await;
+                        let mut issues = calls::verify(&context, &checked.id, &call).await;
                         issues.extend(calls::ask_service(&context, &checked.id, &call).await);
                         record.with(|past| past.note_verified(&checked, issues, Vec::from_iter(own)));
                     });
@@ -266,7 +267,13 @@ impl Checker {
                     .into_iter()
                     .filter_map(|it| alerts.admit(it))
                 {
-                    admitted.execute(self.context.agents.clone(), self.record.clone()).await;
+                    admitted
+                        .execute(
+                            self.context.agents.clone(),
+                            self.context.masker.clone(),
+                            self.record.clone(),
+                        )
+                        .await;
                 }
             }
             Action::Alerts => {}

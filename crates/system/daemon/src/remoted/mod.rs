@@ -71,7 +71,8 @@ async fn serve(config: &RemoteConfig) -> Result<i32, DaemonError> {
     let (cluster, orders) = Cluster::new();
 
     let agents = Arc::new(crate::surroundings::agents(paths, &config.log, crate::surroundings::Role::Remote));
-    let runs = AgentRuns::new(agents.clone(), inputs_in.clone(), &paths.running, None);
+    let masker = crate::masking::Masker::new(agents.clone(), commands_in.clone(), journal.clone());
+    let runs = AgentRuns::new(agents.clone(), masker.clone(), inputs_in.clone(), &paths.running, None);
     let (_, known) = runs.inherit();
     let (past, units) = (runs.past.clone(), runs.units.clone());
     tokio::spawn(runs.serve(jobs));
@@ -82,6 +83,7 @@ async fn serve(config: &RemoteConfig) -> Result<i32, DaemonError> {
         commands: commands_in.clone(),
         journal: journal.clone(),
         agents,
+        masker,
         start,
         problems: Vec::new(),
         evicted: crate::pacemaker::Evicted::default(),

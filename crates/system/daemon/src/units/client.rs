@@ -8,8 +8,10 @@ use std::time::Duration;
 use agents::process::{self, Control, End, Environment, Spec};
 use change::service_check::{Check, Host, SCRIPTS, Url};
 use serde::{Deserialize, Serialize};
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
+
+use super::{http, tls};
+use crate::masking::Masker;
 
 const LOOPBACK: [IpAddr; 2] = [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)];
 
@@ -27,11 +29,11 @@ pub(super) enum Failure {
     Unusable(String),
 }
 
-fn rejected(error: impl ToString) -> Failure {
+pub(super) fn rejected(error: impl ToString) -> Failure {
     Failure::Rejected(error.to_string())
 }
 
-fn unusable(error: impl ToString) -> Failure {
+pub(super) fn unusable(error: impl ToString) -> Failure {
     Failure::Unusable(error.to_string())
 }
 
@@ -39,9 +41,9 @@ fn unanswered(timeout: Duration) -> Failure {
     Failure::Unanswered(format!("no answer within {} s", timeout.as_secs_f32()))
 }
 
-pub(super) async fn ask(check: &str, unit: &str, timeout: Duration) -> Result<(), Failure> {
+pub(super) async fn ask(masker: &Masker, check: &str, unit: &str, timeout: Duration) -> Result<(), Failure> {
     let answer = match check.parse().map_err(Failure::Unusable)? {
-        Check::Script(name) => return run(script(name, timeout).await?, unit, timeout).await,
+        Check::Script(name) => return run(masker, script(name, timeout).await?, unit, timeout).await,
         Check::Tcp { host, port } => {
             let addresses = addresses(host, timeout).await?;
             tokio::time::timeout(timeout, async { connect(&addresses, port).await.map(drop) }).await
@@ -117,40 +119,12 @@ async fn connect(addresses: &[IpAddr], port: u16) -> Result<TcpStream, Failure> 
 async fn fetch(addresses: &[IpAddr], url: &Url) -> Result<(), Failure> {
     let stream = connect(addresses, url.port()).await?;
     match url.tls {
-        true => {
-            get(
-                super::tls::connect(stream, &url.host).await.map_err(|it| rejected(format!("TLS: {it}")))?,
-                url,
-            )
-            .await
-        }
-        false => get(stream, url).await,
+        true => http::get(tls::connect(stream, &url.host).await.map_err(tls::failure)?, url).await,
+        false => http::get(stream, url).await,
     }
 }
 
-async fn get(stream: impl AsyncRead + AsyncWrite + Unpin, url: &Url) -> Result<(), Failure> {
-    let request = hyper::Request::get(&url.path)
-        .header("host", url.authority())
-        .header("user-agent", "systole-check")
-        .header("accept", "*/*")
-        .header("connection", "close");
-    let request = request.body(String::new()).map_err(unusable)?;
-    let (mut sender, connection) =
-        hyper::client::conn::http1::handshake(hyper_util::rt::TokioIo::new(stream))
-            .await
-            .map_err(rejected)?;
-    let status = tokio::select! {
-        response = sender.send_request(request) => response.map_err(rejected)?.status(),
-        Err(error) = connection => return Err(rejected(error)),
-    };
-    if status.is_success() || status.is_redirection() {
-        Ok(())
-    } else {
-        Err(rejected(format!("HTTP {status}")))
-    }
-}
-
-async fn run(program: PathBuf, unit: &str, timeout: Duration) -> Result<(), Failure> {
+async fn run(masker: &Masker, program: PathBuf, unit: &str, timeout: Duration) -> Result<(), Failure> {
     let mut environment = Environment::default();
     environment.set("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
     environment.set("HOME", "/root");
@@ -166,6 +140,8 @@ async fn run(program: PathBuf, unit: &str, timeout: Duration) -> Result<(), Fail
     };
     let ended = process::execute(&spec, Control::default()).await;
     let output = String::from_utf8_lossy(if ended.stderr.is_empty() { &ended.stdout } else { &ended.stderr });
+    let output =
+        if matches!(ended.end, End::Exited(1..)) { masker.text(&output).await } else { String::new() };
     let last = output.trim().lines().last().map(|it| String::from_iter(it.chars().take(MAX_QUOTED)));
     let said = last.map(|it| format!(": {}", view::plain::plain(&it))).unwrap_or_default();
     match ended.end {

@@ -2,6 +2,7 @@
 
 mod client;
 mod guards;
+mod http;
 mod last_copy;
 mod operations;
 mod state;
@@ -22,6 +23,7 @@ use tokio::time::timeout;
 
 use crate::agent_runs::lock;
 use crate::api::Context;
+use crate::masking::Masker;
 use client::Failure;
 use state::States;
 
@@ -33,6 +35,7 @@ const PAUSES: std::ops::Range<Duration> = Duration::from_secs(5)..Duration::from
 
 pub(crate) struct Units {
     systemd: Systemd,
+    masker: Arc<Masker>,
     /// Nodes that share a machine do not own its units.
     owns_host: bool,
     /// From the first join on. Before that, this node's CIB may be an old one.
@@ -68,9 +71,10 @@ impl Cluster {
 
 impl Units {
     /// `directory`: for what the next daemon has to know.
-    pub fn new(systemd: Systemd, directory: &Path) -> Units {
+    pub fn new(systemd: Systemd, masker: Arc<Masker>, directory: &Path) -> Units {
         Units {
             systemd,
+            masker,
             owns_host: directory == platform::Paths::system().running,
             cluster: OnceLock::new(),
             settings: Mutex::default(),
@@ -145,7 +149,7 @@ impl Units {
         };
         let state = self.states.get(&settings.resource);
         if state.is_monitored && state.check != *check && self.is_active(&settings.unit).await {
-            let result = client::ask(check, &settings.unit, settings.times.timeout).await;
+            let result = client::ask(&self.masker, check, &settings.unit, settings.times.timeout).await;
             // a stop or a monitor may have come meanwhile
             if self.states.get(&settings.resource) == state {
                 self.note(settings, &result);
@@ -159,7 +163,7 @@ impl Units {
         let times =
             lock(&self.settings).iter().find(|it| it.unit == *unit).map(|it| it.times).unwrap_or_default();
         let answer = match self.is_active(unit).await {
-            true => client::ask(check, unit, times.timeout).await.map(|()| TrialResult::Passed),
+            true => client::ask(&self.masker, check, unit, times.timeout).await.map(|()| TrialResult::Passed),
             false => client::is_installed(check, times.timeout).await.map(|()| TrialResult::Inactive),
         };
         let (result, reason) = match answer {

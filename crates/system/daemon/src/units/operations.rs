@@ -99,7 +99,7 @@ impl Units {
                 self.note(&settings, &Err(Failure::Unusable(reason.to_owned())));
                 return None;
             }
-            let result = client::ask(check, &run.agent.kind, settings.times.timeout).await;
+            let result = client::ask(&self.masker, check, &run.agent.kind, settings.times.timeout).await;
             let state = self.note(&settings, &result);
             let failure =
                 result.err().filter(|it| state.has_passed && !matches!(it, Failure::Unusable(_)))?;
@@ -131,7 +131,7 @@ impl Units {
         loop {
             let settings = self.settings_of(&run.resource)?;
             let check = settings.check.as_ref()?;
-            let result = client::ask(check, &run.agent.kind, settings.times.timeout).await;
+            let result = client::ask(&self.masker, check, &run.agent.kind, settings.times.timeout).await;
             let Err(failure @ (Failure::Rejected(_) | Failure::Unanswered(_))) = &result else {
                 self.note(&settings, &result);
                 return None;

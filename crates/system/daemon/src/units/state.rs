@@ -72,7 +72,7 @@ impl State {
             _ if self.has_passed && !self.has_failed() => None,
             failure => {
                 let kept = if self.has_passed { "" } else { ", and is kept running" };
-                let text = format!("{id} fails its check {check} ({failure}){kept}");
+                let text = format!("{id} fails its check {} ({failure}){kept}", api::mask_urls(check));
                 let fix = format!("repair the service, or correct the check with {command}");
                 Some(HostIssue::new("check", "", Impact::Outage, text, fix))
             }

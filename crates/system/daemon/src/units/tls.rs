@@ -11,6 +11,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
+use super::client::{Failure, rejected, unusable};
 use crate::remote::certificates::provider;
 
 pub(super) async fn connect(stream: TcpStream, host: &Host) -> io::Result<TlsStream<TcpStream>> {
@@ -22,6 +23,21 @@ pub(super) async fn connect(stream: TcpStream, host: &Host) -> io::Result<TlsStr
     let builder = builder.map_err(io::Error::other)?.dangerous();
     let config = builder.with_custom_certificate_verifier(Arc::new(AnyCertificate)).with_no_client_auth();
     TlsConnector::from(Arc::new(config)).connect(name, stream).await
+}
+
+/// A server with which no parameters can be agreed is not broken, and a restart would not help.
+pub(super) fn failure(error: io::Error) -> Failure {
+    use rustls::AlertDescription::{HandshakeFailure, InsufficientSecurity, ProtocolVersion};
+    match error.get_ref().and_then(|it| it.downcast_ref()) {
+        Some(
+            Error::PeerIncompatible(_)
+            | Error::AlertReceived(HandshakeFailure | InsufficientSecurity | ProtocolVersion),
+        ) => unusable(
+            "the server accepts none of the check's TLS settings (TLS 1.2 or 1.3; AES-GCM or ChaCha20; X25519, P-256 or P-384; \
+             no client certificate): allow them, or use a script that calls curl",
+        ),
+        _ => rejected(format!("TLS: {error}")),
+    }
 }
 
 #[derive(Debug)]
@@ -60,6 +76,8 @@ impl ServerCertVerifier for AnyCertificate {
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        provider().signature_verification_algorithms.supported_schemes()
+        // no signature is verified, so the library need not know the algorithm
+        let more = vec![SignatureScheme::ECDSA_NISTP521_SHA512, SignatureScheme::ED448];
+        [provider().signature_verification_algorithms.supported_schemes(), more].concat()
     }
 }

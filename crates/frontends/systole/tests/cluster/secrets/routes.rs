@@ -114,6 +114,7 @@ fn requests_for(host: &Host, method: &str, path: &str) -> Vec<(String, Value)> {
             json!({ "operation": "register_fence_device", "device": "extra", "agent": "fence_none", "parameters": { "password": "******" } }),
         ]),
         ("post", "/v1/nodes/services") => post(vec![json!({ "node": "node1", "running": true })]),
+        ("post", "/v1/mask") => post(vec![json!({ "text": "it said S3CR-new" })]),
         ("post", "/v1/notices") => post(vec![json!({ "text": "a notice" })]),
         ("post", "/v1/checks") => post(vec![json!({ "action": "agents", "subjects": ["db", "loud"] })]),
         ("post", "/v1/units") => post(vec![json!({ "unit": "db", "action": "inspect", "nodes": ["node1"] })]),
