@@ -74,6 +74,7 @@ else
     ln -sf ../libexec/systole/systole usr/sbin/pacemakerd
 fi
 install -D -t usr/share/systole '%{checkout}/packaging/rpm/selinux-labels'
+install -m 644 -t usr/share/systole '%{checkout}/packaging/rpm/systole.cil'
 # what Debian keeps in pacemaker-common and pacemaker-resource-agents
 mkdir -p etc/logrotate.d etc/pacemaker var/lib/pacemaker/blackbox var/lib/pacemaker/cib var/lib/pacemaker/cores var/lib/pacemaker/pengine var/log/pacemaker/bundles
 agents='%{checkout}/agents/ocf/resource.d/pacemaker'

@@ -14,4 +14,5 @@ Conflicts: systole, pacemaker < 1:0, pacemaker-cli < 1:0, pacemaker-remote < 1:0
 [ "$1" = 0 ] || exit 0
 [ ! -d /run/systemd/system ] || systemctl stop %{unit} systole-host.service systole-console.service || :
 systemctl disable --quiet systole-host.service systole-console.service || :
-/usr/share/systole/selinux-labels remove
+# if systole replaces this package, it has just loaded the same module
+[ -e /run/systole.new ] || /usr/share/systole/selinux-labels remove

@@ -18,7 +18,10 @@ inside bash -c '[ /usr/sbin/pacemakerd -ef /usr/libexec/systole/systole ]'
 grep -qx 'semanage fcontext -a -t cluster_exec_t /usr/libexec/systole/systole' "$root/calls"
 grep -qx 'restorecon /usr/libexec/systole/systole' "$root/calls"
 grep -qx 'semanage fcontext -d /usr/bin/systole' "$root/calls"
-echo '  ok: only the daemon gets the SELinux label'
+grep -qx 'semodule -X 200 -i /usr/share/systole/systole.cil' "$root/calls"
+test -s "$root/usr/share/systole/systole.cil"
+grep -qx 'restorecon -R -i /run/systole /var/lib/systole' "$root/calls"
+echo '  ok: the SELinux module is loaded, and only the daemon gets the label'
 
 inside systemctl disable --quiet systole-host
 # as release 0.3.0 left it
@@ -27,6 +30,7 @@ echo '# edited' >>"$root/etc/pam.d/systole"
 selinux 1
 dnf reinstall ./target/dist/systole-[0-9]*.rpm
 grep -q "semanage fcontext -a .* failed" log
+grep -q "semodule .* failed" log
 grep -q edited "$root/etc/pam.d/systole"
 test "$(stat -c %a "$root/run/systole")" = 755
 handed_over; enabled pacemaker; test ! -L "$root/etc/systemd/system/multi-user.target.wants/systole-host.service"
@@ -44,6 +48,7 @@ grep -qx PCMK_debug=yes "$root/etc/sysconfig/pacemaker"
 grep -q original "$root/usr/share/pacemaker/api/api-result.rng"
 left=$(find "$root"/{usr,etc} -name '*systole*' -o -lname '*systole*')
 test -z "$left"
+grep -qx 'semodule -X 200 -r systole' "$root/calls"
 echo '  ok: back to Pacemaker'
 
 host 3 pacemaker
@@ -59,6 +64,12 @@ documented 'remote node'
 handed_over; installed pcs; enabled pacemaker_remote
 separate /usr/sbin/pacemaker-remoted
 echo '  ok: a remote node'
+
+selinux 0
+documented 'cluster node'
+documented 'remote node'
+test "$(grep ^semodule "$root/calls" | cut -d ' ' -f 4 | xargs)" = '-i -i'
+echo '  ok: the SELinux module stays when a host changes its role'
 
 host 2 pacemaker suse
 documented 'cluster node'

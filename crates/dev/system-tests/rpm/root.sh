@@ -35,7 +35,7 @@ host() {
     mkdir -p "$root"/{usr/{bin,lib,lib64},etc,dev,run,tmp}
     ln -s usr/{bin,lib,lib64} "$root"
     mknod -m 666 "$root/dev/null" c 1 3
-    local programs=(/usr/bin/{sh,bash,cat,chmod,cp,find,grep,install,ln,mkdir,mv,rm,systemctl,touch})
+    local programs=(/usr/bin/{sh,bash,cat,chmod,cp,dirname,find,grep,install,ln,mkdir,mv,rm,systemctl,touch})
     cp "${programs[@]}" "$root/usr/bin"
     # apt-get needs libgcc and libm, as Systole does
     ldd "${programs[@]}" /usr/bin/apt-get | grep -oP '\s\K/\S+' | sort -u | xargs -I{} install -D {} "$root{}"
@@ -48,13 +48,14 @@ host() {
     echo PCMK_debug=yes >"$root/etc/sysconfig/pacemaker"
 }
 
-# selinux STATUS: SELinux is on. Its tools note their calls, and semanage lists the rule of release 0.3.0 and exits with STATUS.
+# selinux STATUS: SELinux is on. Its tools note their calls, semanage lists the rule of release 0.3.0, and it and semodule exit with STATUS.
 selinux() {
     local tool
-    for tool in selinuxenabled semanage restorecon; do
+    for tool in selinuxenabled semanage semodule restorecon; do
         printf '#!/bin/sh\necho %s "$@" >>/calls\n' $tool | install /dev/stdin "$root/usr/bin/$tool"
     done
     printf '%s\n' 'echo "/usr/bin/systole all files system_u:object_r:cluster_exec_t:s0"' "exit $1" >>"$root/usr/bin/semanage"
+    echo "exit $1" >>"$root/usr/bin/semodule"
 }
 
 # separate DAEMON: it does not share its file, and thus its label, with the tools
