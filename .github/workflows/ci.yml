@@ -25,4 +25,13 @@ jobs:
         with:
           node-version: 20
       - run: rustup component add clippy rustfmt
+      # The checkout belongs to another user than the container's.
+      - run: git config --global --add safe.directory "$PWD"
+      # Only the dependencies: all of target is too large for a cache.
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref == 'refs/heads/main' }}
       - run: .ci/run
+
+  manual:
+    uses: ./.github/workflows/manual.yml
