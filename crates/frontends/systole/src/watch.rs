@@ -33,7 +33,7 @@ fn show() -> Result<(), Problem> {
     let socket = Client::default_socket();
     let status = Client::connect(&socket)?.status()?;
     let cluster = status.cluster.map(|name| format!("{name} ")).unwrap_or_default();
-    let source = Source { journals: vec![socket], after: Some(0), connect: first };
+    let source = Source { journals: vec![socket], since_ms: 0, connect: first };
     let frame = Frame {
         title: format!("{cluster}as {} sees it", status.node),
         pulse: None,

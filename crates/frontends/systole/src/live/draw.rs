@@ -132,8 +132,11 @@ fn wrapped(spans: &[Span], width: usize) -> Vec<Line<'static>> {
 /// The lines of the list of commands, its title as the first; none if there is no list.
 fn commands(commands: Option<&Commands>, width: usize) -> Vec<Line<'static>> {
     let Some(commands) = commands else { return Vec::new() };
-    let spans: Vec<Span> =
-        commands.list.iter().map(|text| Span { tone: Tone::Plain, text: text.clone() }).collect();
+    // a link that is cut short would be useless
+    let parts = commands.list.iter().flat_map(|text| {
+        Vec::from_iter(Vec::from_iter(text.chars()).chunks(width.max(1)).map(String::from_iter))
+    });
+    let spans = Vec::from_iter(parts.map(|text| Span { tone: Tone::Plain, text }));
     std::iter::once(Line::default()).chain(wrapped(&spans, width)).collect()
 }
 

@@ -27,8 +27,8 @@ const TOGETHER: Duration = Duration::from_millis(30);
 pub struct Source {
     /// Sockets of the nodes whose journals are followed.
     pub journals: Vec<PathBuf>,
-    /// From which entries on: 0 for all that are kept.
-    pub after: Option<u64>,
+    /// Older events are left out. In epoch milliseconds.
+    pub since_ms: u64,
     /// A connection to a node that knows the state.
     pub connect: fn(&[PathBuf]) -> Result<Client, Problem>,
 }
@@ -44,8 +44,8 @@ impl Feed {
         let feed = Feed { stop: Arc::default() };
         let (changed, changes) = sync_channel(1);
         for path in source.journals.clone() {
-            let (sender, changed, after) = (sender.clone(), changed.clone(), source.after);
-            feed.spawn(move |stop| journal(&path, after, &sender, &changed, stop));
+            let (sender, changed, since) = (sender.clone(), changed.clone(), source.since_ms);
+            feed.spawn(move |stop| journal(&path, since, &sender, &changed, stop));
         }
         if screen {
             let (source, pictures, keys) = (source.clone(), sender.clone(), sender.clone());
@@ -73,17 +73,15 @@ fn goes_on(stop: &AtomicBool) -> bool {
 /// Follows one node's journal, across its deaths.
 fn journal(
     path: &Path,
-    mut after: Option<u64>,
+    mut newest: u64,
     sender: &SyncSender<Message>,
     changed: &SyncSender<()>,
     stop: &AtomicBool,
 ) {
-    let mut newest = 0;
     while goes_on(stop) {
-        let query = api::EventQuery { after, no_follow: false };
+        // each daemon counts from 1 again; known events are left out by their time
+        let query = api::EventQuery { after: Some(0), no_follow: false };
         let Ok(mut events) = Client::connect(path).and_then(|client| client.events(&query)) else {
-            // a node that comes back counts from 1 again
-            after = Some(0);
             std::thread::sleep(AGAIN);
             continue;
         };
@@ -104,8 +102,6 @@ fn journal(
             }
         }
         let _ = changed.try_send(());
-        // the next daemon counts from 1 again; what is known already is left out by its time
-        after = Some(0);
     }
 }
 

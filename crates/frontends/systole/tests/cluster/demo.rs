@@ -106,6 +106,23 @@ fn its_directory_is_private_and_both_ways_lead_a_terminal_to_it() {
     assert_eq!(modes.out, "700\n600\n");
 }
 
+#[test]
+fn the_first_screen_has_the_addresses_and_the_status_and_later_events_follow() {
+    let tools = Tools::new();
+    let mut demo = as_newcomer(&tools, "exec $S demo >screen").spawn().unwrap();
+    let shown =
+        |text| wait(text, || fs::read_to_string(tools.path("screen")).ok().filter(|it| it.contains(text)));
+    let first = shown("ends the demonstration");
+    answer(as_newcomer(&tools, "$S demo kill node1"));
+    let later = shown("start WEB on");
+    says(&answer(as_newcomer(&tools, "$S demo stop")), 0, "");
+    demo.wait().unwrap();
+    for text in ["  Web console: http://", "/ answers: Hello from node1", "Website  up", "demo kill node1"] {
+        assert!(first.lines().take(23).any(|line| line.contains(text)), "{text}: {first}");
+    }
+    assert!(!later.contains("start WEB on node1"), "{later}");
+}
+
 /// No command starts a demo in `directory`, writes there, or points a terminal at it.
 fn assert_refused(tools: &Tools, directory: &str, reason: &str) {
     for command in ["--script", "stop", "start node1", "cut node1"] {
