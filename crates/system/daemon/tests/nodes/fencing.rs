@@ -128,6 +128,8 @@ pub fn a_manager_that_hangs_is_fenced_during_the_join_round() {
     let process = cluster.daemons[hung - 1].as_ref().unwrap().id();
     let process = rustix::process::Pid::from_raw(i32::try_from(process).unwrap()).unwrap();
     rustix::process::kill_process(process, rustix::process::Signal::STOP).unwrap();
+    // on a busy machine, its other threads could still answer the round
+    rustix::process::waitpid(Some(process), rustix::process::WaitOptions::UNTRACED).unwrap();
     cluster.kill(killed);
     let dc = |cluster: &Cluster| cluster.status(carrier).map(|status| status.dc);
     wait("the DC to be gone", || dc(&cluster).filter(Option::is_none));
