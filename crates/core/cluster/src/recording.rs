@@ -23,7 +23,7 @@ struct Header {
 
 /// The release that wrote a recording with this first line, unless this one can replay it.
 pub fn other_release(header: &[u8]) -> Result<Option<String>, String> {
-    let header: Header = serde_json::from_slice(header).map_err(|_| "not a Systole recording")?;
+    let header: Header = parse(header).map_err(|_| "not a Systole recording")?;
     Ok(((header.systole_recording, header.release.as_str()) != (FORMAT, RELEASE)).then_some(header.release))
 }
 
@@ -40,8 +40,13 @@ pub fn time_of_step(line: &[u8]) -> Result<i64, String> {
     read_step(line).map(|step: Timed| step.now.epoch_ms)
 }
 
+/// From text, as messages are read: a second kind of input would double the code that deserializes.
+fn parse<T: serde::de::DeserializeOwned>(line: &[u8]) -> Result<T, serde_json::Error> {
+    serde_json::from_str(str::from_utf8(line).map_err(serde::de::Error::custom)?)
+}
+
 fn read_step<T: serde::de::DeserializeOwned>(line: &[u8]) -> Result<T, String> {
-    serde_json::from_slice(line).map_err(|error| format!("a step cannot be read: {error}"))
+    parse(line).map_err(|error| format!("a step cannot be read: {error}"))
 }
 
 /// One step.
@@ -127,8 +132,7 @@ impl Replay {
                 "it was written by Systole {release}: replay it with that release, or list its inputs with --inputs"
             ));
         }
-        let node = serde_json::from_slice(state)
-            .map_err(|error| format!("the node's state cannot be read: {error}"))?;
+        let node = parse(state).map_err(|error| format!("the node's state cannot be read: {error}"))?;
         Ok(Replay { node })
     }
 

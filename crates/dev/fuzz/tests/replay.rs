@@ -4,7 +4,7 @@ use fuzz::run::{Bounds, Length, feed_once, run, run_nets, save};
 use fuzz::{Target, corpus, large};
 use test_data::scheduler::Input;
 
-/// Mutated inputs for each target and each of two seeds.
+/// Mutated inputs for each target and each of two seeds, in the soak.
 const INPUTS: usize = 125;
 
 #[test]
@@ -27,7 +27,14 @@ fn mutated_inputs_are_survived(inputs: &[Input]) {
         for target in Target::ALL {
             let mut found = Vec::new();
             let mut note = |input: &[u8]| found.push(save(target, input, "panic"));
-            run(target, corpus::kept_and(inputs), seed, Length::Inputs(INPUTS), Bounds::default(), &mut note);
+            run(
+                target,
+                corpus::kept_and(inputs),
+                seed,
+                Length::Inputs(test_data::sample::size(15, INPUTS)),
+                Bounds::default(),
+                &mut note,
+            );
             assert!(found.is_empty(), "{} panics: {found:?}", target.name());
         }
     };

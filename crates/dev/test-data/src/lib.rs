@@ -7,6 +7,7 @@
 //! `needs_shared!(REASON, program = "python3", ...)`. `build.rs` lists these programs.
 
 pub mod archive;
+pub mod sample;
 pub mod scheduler;
 
 use std::fs;

@@ -1,4 +1,4 @@
-//! Builds what is tried, measured and packaged: the program, and the runner of the simulator's seeds.
+//! Builds what is tried, measured and packaged: the program, and the helpers of tests.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -33,7 +33,7 @@ pub fn given() -> Option<PathBuf> {
     std::env::var_os("SYSTOLE_TEST_BINARY").map(|path| crate::workspace_root().join(path))
 }
 
-/// Builds an example such as `seeds`, always with assertions and overflow checks, and says where it is.
+/// Builds an example such as `peer`, always with assertions and overflow checks, and says where it is.
 pub fn example(root: &Path, name: &str) -> Result<PathBuf, String> {
     Ok(build_as_for_tests(root, &["--example", name])?.join("examples").join(name))
 }

@@ -27,6 +27,8 @@ pub struct Report {
     pub failures: Vec<String>,
     /// Facts for the summary that are not tests, such as a number of seeds.
     pub notes: Vec<String>,
+    /// How many seconds each test program, system test and search took.
+    pub times: Vec<(u64, String)>,
 }
 
 impl Report {
@@ -61,6 +63,7 @@ impl Report {
         self.passed += other.passed;
         self.failed += other.failed;
         self.notes.extend(other.notes);
+        self.times.extend(other.times);
         self.skipped.extend(other.skipped);
         self.failures.extend(other.failures);
     }
@@ -73,6 +76,11 @@ impl Report {
     /// Prints what was skipped, what failed, and the closing line. True if the run is good.
     pub fn close(&self, skips_fail: bool) -> bool {
         println!();
+        let mut times = self.times.clone();
+        times.sort();
+        for (seconds, name) in times.iter().rev().take(10) {
+            println!("slowest: {seconds:4} s  {name}");
+        }
         for note in &self.notes {
             println!("note: {note}");
         }

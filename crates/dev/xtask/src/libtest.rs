@@ -153,6 +153,8 @@ impl Reader {
                 .find_map(|part| part.trim().strip_suffix(word)?.parse().ok())
                 .unwrap_or(0)
         };
+        let seconds = counts.split_once("finished in ").and_then(|it| it.1.split('.').next()?.parse().ok());
+        self.report.times.extend(seconds.map(|seconds| (seconds, self.program.clone())));
         self.report.passed += count(" passed");
         self.report.failed += count(" failed");
         for _ in std::mem::take(&mut self.ignored)..count(" ignored") {
@@ -184,7 +186,7 @@ mod tests {
             "     Running tests/cases.rs (target/debug/deps/cases-12ab)",
             "test one ... ignored, needs ../shared: cases",
             "test two ... ok",
-            "test result: ok. 1 passed; 0 failed; 2 ignored; 0 measured",
+            "test result: ok. 1 passed; 0 failed; 2 ignored; 0 measured; finished in 12.30s",
             "     Running tests/system.rs (target/debug/deps/system-12ab)",
             "test [ci]   lab::a   ... ",
             "  ok: a step",
@@ -202,6 +204,7 @@ mod tests {
                 "system/lab::a: needs redis (7)"
             ]
         );
+        assert_eq!(report.times, [(12, "cases".to_owned())]);
         assert_eq!((report.passed, report.failed, &*report.failures[0]), (1, 1, "system/lab::bcd"));
     }
 

@@ -7,10 +7,14 @@ mod full;
 mod layers;
 mod libtest;
 mod lint;
+mod new_seeds;
 mod parts;
+mod passes;
+mod queue;
 mod release;
 mod rules;
-mod soak;
+mod searches;
+mod sources;
 mod system;
 mod test;
 mod tidy;
@@ -32,7 +36,7 @@ cargo xtask COMMAND
                               steps: tidy, fmt, lint, clippy, unit, seeds, demo, console, live
   test [--ci] --after LOG     the same without repeating 'cargo test', whose output is in LOG (see .ci/run)
   prepare                     install the Debian packages without which tests are skipped (root)
-  warm-up                     make the container images and clippy's results in advance, beside 'cargo test' (root)
+  warm-up                     make the container images, the searches and clippy's results in advance, beside 'cargo test' (root)
   test --full [--ci]          also what is too slow for CI: release build, packages, all system tests and
                               console journeys, more seeds; resumes while the sources are unchanged
   release                     make the release that Cargo.toml names: samples, changelog, gate, packages, tag (root)
@@ -44,11 +48,13 @@ cargo xtask COMMAND
                               the scheduler's decisions beside Pacemaker's; 'compare --help' says more
   fuzz TARGET [--seconds N] [--seed N] [--cuts]
                               mutated inputs for the parsers and the scheduler; 'fuzz --help' says more
+  soak                        all that is too long for CI and the gate, then new seeds for 10 minutes (root); resumes
+  soak searches               only the searches and the model check: run them after a change to the core
+  soak tests                  only the tests of 'cargo test' with all their cases, and those that take long
   soak [--minutes N] [--seeds N] [--first SEED]
-                              generated scenarios of simulated clusters, going on where the last ones stopped;
+                              only new seeds, going on where the last ones stopped;
                               a failure that the known faults do not list by its seed is an error
   soak NAME...                these system tests of 'test --full' (root); 'live' is all but the lab's, 'vms' those on VMs
-  soak searches               the searches of 'test --full' for failing seeds
   soak checks                 the parts of the release gate that are neither system tests nor searches (root)
   random [--nodes N] [--steps N] [--seed N] [--pacemaker] [FILE]
                               random faults on a packaged cluster, with its behaviour and its statements graded
@@ -118,7 +124,11 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         ["soak", first, ..] if !first.starts_with('-') => {
             report::exit(full::named(root, &words[1..]).map(|report| report.close(true)))
         }
-        ["soak", options @ ..] => soak::run(root, &soak::Options::parse(options)?),
+        ["soak"] => match full::soak(root).map(|report| report.close(true)) {
+            Ok(true) => new_seeds::run(root, &new_seeds::Options::parse(&[])?),
+            failed => report::exit(failed),
+        },
+        ["soak", options @ ..] => new_seeds::run(root, &new_seeds::Options::parse(options)?),
         ["assets"] => done(console::build(root)),
         ["console"] => done(console::journeys(root, ".")),
         ["console", pattern] => done(console::journeys(root, pattern)),

@@ -8,6 +8,7 @@ use test_support::program::{self, cargo, in_workspace, succeed};
 use test_support::report::Report;
 
 use crate::full::{self, Part, part};
+use crate::sources::Scope;
 use crate::tools;
 use crate::unit::cargo_test;
 
@@ -28,6 +29,7 @@ pub fn run(root: &Path) -> Result<bool, String> {
         return Err("there are uncommitted changes: commit them first".to_owned());
     }
     previous_release(root)?;
+    full::require_soak(root)?;
     let sample = root.join(format!("crates/dev/test-data/state/{version}.tar.xz"));
     if !sample.exists() {
         println!("==== preparing {version}");
@@ -56,9 +58,11 @@ pub fn run(root: &Path) -> Result<bool, String> {
 /// The parts that only the gate has.
 pub fn parts(root: &Path) -> [Part<'_>; 3] {
     [
-        part("the previous release's commands", |report| report.record("commands", previous_commands(root))),
-        part("the oldest Rust", |report| oldest_rust(root, report)),
-        part("advisories", |report| advisories(root, report)),
+        part("the previous release's commands", Scope::Everything, |report| {
+            report.record("commands", previous_commands(root))
+        }),
+        part("the oldest Rust", Scope::Code, |report| oldest_rust(root, report)),
+        part("advisories", Scope::Everything, |report| advisories(root, report)),
     ]
 }
 

@@ -7,7 +7,7 @@ use std::time::Instant;
 use test_support::program::{self, cargo, succeed};
 use test_support::report::{self, Report};
 
-use crate::{full, lint, system, tidy, timeline, unit};
+use crate::{full, lint, queue, searches, system, tidy, timeline, unit};
 
 /// The steps, as `--only` names them.
 pub const STEPS: [&str; 9] = ["tidy", "fmt", "lint", "clippy", "unit", "seeds", "demo", "console", "live"];
@@ -55,7 +55,7 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
     program::build_for_tests();
     let report = match &options.only {
         Some(step) => Ok(steps(root, &[step])),
-        None if options.full => full::run(root),
+        None if options.full => full::everything(root),
         None => Ok(everything(root, options.after.as_deref())),
     };
     report::exit(report.map(|report| report.close(options.ci)))
@@ -64,38 +64,27 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
 /// `cargo xtask check`. Clippy takes the processor time that the tests' build leaves over.
 pub fn check(root: &Path) -> ExitCode {
     let mut report = steps(root, &["tidy", "fmt"]);
-    std::thread::scope(|scope| {
-        let lints = scope.spawn(|| steps(root, &["lint", "clippy"]));
-        report.add(steps(root, &["quick tests"]));
-        lints.join().map(|lints| report.add(lints)).unwrap_or_else(|_| report.fail("clippy broke off", 1));
-    });
+    report.add(queue::together(&[&|| steps(root, &["lint", "clippy"]), &|| steps(root, &["quick tests"])]));
     report::exit(Ok(report.close(false)))
 }
 
 /// `cargo xtask warm-up`: work whose results the steps reuse. They repeat and report whatever fails here.
 pub fn warm_up(root: &Path) -> Result<(), String> {
-    system::make_images().and(succeed(&mut clippy(root)))
+    system::make_images().and(searches::runner(root)).and(succeed(&mut clippy(root)))
 }
 
-/// No processor stays idle: clippy, the searches and the long tests run while other tests wait.
+/// No processor stays idle: clippy and the searches run while other tests wait.
 fn everything(root: &Path, log: Option<&Path>) -> Report {
     timeline::begin();
     let mut report = steps(root, &["tidy", "fmt"]);
-    std::thread::scope(|scope| {
-        let clippy = scope.spawn(|| steps(root, &["clippy"]));
+    let tests = || {
         println!("== unit");
-        let (unit, long) = unit::without_long(root, log);
+        let mut report = unit::test(root, log);
         timeline::note("end of unit");
-        report.add(unit);
-        let seeds = scope.spawn(|| steps(root, &["seeds"]));
-        let long = scope.spawn(move || long.run(root, program::background_cargo));
         report.add(steps(root, &["lint", "demo", "console", "live"]));
-        for (name, step) in [("clippy", clippy), ("seeds", seeds), ("the run of the long tests", long)] {
-            step.join()
-                .map(|it| report.add(it))
-                .unwrap_or_else(|_| report.fail(format!("{name} was aborted"), 1));
-        }
-    });
+        report
+    };
+    report.add(queue::together(&[&tests, &|| steps(root, &["clippy"]), &|| steps(root, &["seeds"])]));
     if let Ok(slow) = system::list(root, "[full]") {
         report.notes.push(format!("{} more system tests run only with --full", slow.len()));
     }
@@ -115,12 +104,15 @@ pub fn steps(root: &Path, steps: &[&str]) -> Report {
             ),
             "clippy" => report.record("clippy", succeed(&mut clippy(root))),
             "quick tests" => report.add(unit::quick(root)),
-            "unit" => report.add(unit::all(root)),
+            "unit" => report.add(unit::test(root, None)),
             "lint" => lint::check(root, &mut report),
-            "seeds" => crate::soak::test(root, &mut report),
+            "seeds" => report.add(searches::test(root)),
             "demo" => report.record("demo", demo(root)),
             "console" => crate::console::test(root, &mut report),
-            "live" => system::test(root, &mut report),
+            "live" => match system::test(root) {
+                Ok(live) => report.add(live),
+                Err(why) => report.fail(format!("live: {why}"), 1),
+            },
             _ => unreachable!("STEPS lists only these"),
         }
         println!("== {step}: {:.0} s", begun.elapsed().as_secs_f64());

@@ -128,6 +128,7 @@ pub fn check(root: &Path, report: &mut Report) {
     settle(report, "the node's parts are in order", crate::parts::out_of_order(&sources(root, "cluster")));
     settle(report, "nothing unfinished is left silent", no_unfinished(root));
     settle(report, "text stays text in the web console", crate::console::raw_markup(root));
+    settle(report, "rustdoc is not started for tests", with_doctests(root));
     settle(report, "pages that users read are there", pages(root));
     settle(report, "cited rules stand in spec/", crate::rules::unknown(root));
 }
@@ -235,6 +236,15 @@ fn no_unfinished(root: &Path) -> Vec<String> {
         }
     }
     problems
+}
+
+/// The workspace has no doctests, and looking for them takes a second for each crate.
+fn with_doctests(root: &Path) -> Vec<String> {
+    let libraries = layers::crates(root).into_iter().filter(|it| it.join("src/lib.rs").exists());
+    let manifests = libraries.map(|it| it.join("Cargo.toml"));
+    let lacking =
+        manifests.filter(|it| !std::fs::read_to_string(it).is_ok_and(|it| it.contains("doctest = false")));
+    lacking.map(|it| format!("{}: add 'doctest = false' under [lib]", it.display())).collect()
 }
 
 fn pages(root: &Path) -> Vec<String> {

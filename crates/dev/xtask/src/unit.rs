@@ -5,11 +5,12 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use test_data::sample::ALL_CASES;
 use test_support::program::{cargo, succeed};
 use test_support::report::Report;
 use test_support::{LIVE, NOT_LIVE, packages};
 
-use crate::{libtest, system};
+use crate::{libtest, searches, system};
 
 /// The test programs that the quick check leaves out. Any other is part of it.
 const SLOW: &[&str] = &[
@@ -24,7 +25,7 @@ const SLOW: &[&str] = &[
     "interlock/model",
     "language/round_trip",
     "simulator/clusters",
-    "simulator/statements",
+    "systole/statements",
     "systole/pcs_conformance",
     "systole/pcs_options",
     "view/conformance",
@@ -37,25 +38,17 @@ const TEST: [&str; 3] = ["test", "--workspace", "--no-fail-fast"];
 const NEEDS_ROOT: &str = "needs root";
 const TAKES_LONG: &str = "takes long";
 
-/// The names of ignored tests that are run afterwards.
-pub struct Deferred(Vec<String>);
+/// Takes the skips with this reason out of the report, and gives their names.
+fn take_skips(report: &mut Report, reason: &str) -> Vec<String> {
+    report.skipped.extract_if(.., |(_, why)| why.starts_with(reason)).map(|(test, _)| test).collect()
+}
 
-impl Deferred {
-    /// Takes the skips with this reason out of the report.
-    fn take(report: &mut Report, reason: &str) -> Deferred {
-        let skips = report.skipped.extract_if(.., |(_, why)| why.starts_with(reason));
-        Deferred(skips.map(|(test, _)| test).collect())
-    }
-
-    /// `cargo` decides their priority.
-    pub fn run(&self, root: &Path, cargo: fn(&Path, &[&str]) -> Command) -> Report {
-        let mut report = Report::default();
-        for (program, name) in self.0.iter().map(|test| libtest::split(test)) {
-            let mut command = cargo(root, &TEST);
-            command.args(["--test", program, "--", "--include-ignored", "--exact", name]).env_remove(LIVE);
-            report.add(libtest::run(command));
-        }
-        report
+/// Runs the tests that were ignored with this reason.
+fn run_ignored(root: &Path, report: &mut Report, reason: &str, options: &[&str]) {
+    for test in take_skips(report, reason) {
+        let ((program, name), mut command) = (libtest::split(&test), cargo_test(root, options));
+        command.args(["--test", program, "--", "--include-ignored", "--exact", name]).env(ALL_CASES, "1");
+        report.add(libtest::run(command));
     }
 }
 
@@ -67,27 +60,40 @@ pub fn prepare() -> Result<(), String> {
     packages::install(&["dbus-daemon", "git", "python3"])
 }
 
-/// The step `unit`.
-pub fn all(root: &Path) -> Report {
-    let (mut report, long) = without_long(root, None);
-    report.add(long.run(root, cargo));
-    report
-}
-
-/// `cargo test` and the tests that need root; returns the long ones. `log`: the output of a `cargo test` that has already run.
-pub fn without_long(root: &Path, log: Option<&Path>) -> (Report, Deferred) {
+/// The step `unit`: `cargo test` and the tests that need root. `log`: the output of a `cargo test` that has already run.
+pub fn test(root: &Path, log: Option<&Path>) -> Report {
     // a test that lacks a package is reported as skipped
     let is_prepared = prepare().is_ok();
     let mut report = log.map_or_else(|| run(root, &[]), libtest::read_log);
-    // the step `live` runs these, or reports them
+    forget_system_tests(&mut report);
+    if is_prepared {
+        run_ignored(root, &mut report, NEEDS_ROOT, &[]);
+    }
+    let long = take_skips(&mut report, TAKES_LONG).len();
+    report.notes.push(format!("{long} long tests are left to 'cargo xtask soak'"));
+    report
+}
+
+/// For the soak: `cargo test` without samples, and the tests that take long, except those among the searches.
+pub fn with_all_cases(root: &Path) -> Report {
+    const CHECKED: &[&str] = &["--profile=checked"];
+    let _ = prepare();
+    let mut command = cargo_test(root, CHECKED);
+    command.env(ALL_CASES, "1");
+    let mut report = libtest::run(command);
+    forget_system_tests(&mut report);
+    // the step `unit` runs these
+    take_skips(&mut report, NEEDS_ROOT);
+    report.skipped.retain(|(test, _)| !searches::ALL.contains(&&*format!("test {}", libtest::split(test).0)));
+    run_ignored(root, &mut report, TAKES_LONG, CHECKED);
+    report
+}
+
+/// The step `live` runs them, or reports them.
+fn forget_system_tests(report: &mut Report) {
     report
         .skipped
         .retain(|(test, why)| why != NOT_LIVE || !system::PROGRAMS.contains(&libtest::split(test).0));
-    if is_prepared {
-        run_root_tests(root, &mut report);
-    }
-    let long = Deferred::take(&mut report, TAKES_LONG);
-    (report, long)
 }
 
 /// The tests of `cargo xtask check`. Installs nothing.
@@ -98,9 +104,9 @@ pub fn quick(root: &Path) -> Report {
     let targets: Vec<&str> = ["--lib", "--bins", "--example", "seeds"].into_iter().chain(named).collect();
     let mut report = run(root, &targets);
     if test_support::is_root() {
-        run_root_tests(root, &mut report);
+        run_ignored(root, &mut report, NEEDS_ROOT, &[]);
     }
-    report.notes.push(format!("left to 'cargo test': doctests, {}", SLOW.join(", ")));
+    report.notes.push(format!("left to 'cargo test': {}", SLOW.join(", ")));
     report
 }
 
@@ -113,11 +119,6 @@ fn run(root: &Path, targets: &[&str]) -> Report {
     }
     report.add(libtest::run(cargo_test(root, targets)));
     report
-}
-
-fn run_root_tests(root: &Path, report: &mut Report) {
-    let tests = Deferred::take(report, NEEDS_ROOT);
-    report.add(tests.run(root, cargo));
 }
 
 pub fn cargo_test(root: &Path, arguments: &[&str]) -> Command {

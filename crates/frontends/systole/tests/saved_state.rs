@@ -78,8 +78,7 @@ fn the_sample_of_each_release_opens() {
     let all = own_samples();
     assert!(all.len() >= 3, "{all:?}");
     with_archive(&all[0], |cluster, _| _ = cluster.run("crm_attribute --name my-property --update changed"));
-    all[1..]
-        .iter()
+    (all[1..].iter().rev().take(test_data::sample::size(1, all.len())))
         .for_each(|archive| with_archive(archive, check_history_events_maintenance_and_recordings));
 }
 

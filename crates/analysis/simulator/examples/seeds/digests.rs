@@ -22,7 +22,7 @@ pub fn run(arguments: &[&str], sources: &Sources) -> Result<bool, Box<dyn Error>
         }
         ["regressions"] => {
             for (name, text) in scenarios(&sources.folder.join("regressions"))? {
-                for level in LEVELS {
+                for level in LEVELS.rev() {
                     print(
                         &format!("{name} at level {level}"),
                         &at_level(&name, &text, level)?,

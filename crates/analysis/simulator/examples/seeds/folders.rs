@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::fs;
+use std::ops::RangeInclusive;
 use std::path::Path;
 
 use cluster::Levels;
@@ -10,11 +11,11 @@ use simulator::sabotage::Sabotage;
 use simulator::scenario::{Detection, Failure};
 
 pub const USAGE: &str = "\
-seeds regressions [NAME...]  play tests/regressions at each protocol level from 2 on
+seeds regressions [--newest] [NAME...]  play tests/regressions at each protocol level from 2 on, or at the newest
 seeds injected [BUG...]  play each injected bug in its scenario of tests/injected-bugs";
 
 /// The last level without the interlock, and all later ones. A cluster speaks the older ones while it is upgraded.
-pub const LEVELS: [u16; 4] = [Levels::OWN.newest, 4, 3, 2];
+pub const LEVELS: RangeInclusive<u16> = 2..=Levels::OWN.newest;
 
 /// What begins the comment that lists the bugs of a scenario.
 const EXPOSES: &str = "# exposes:";
@@ -52,10 +53,14 @@ pub fn at_level(name: &str, text: &str, level: u16) -> Result<String, String> {
 }
 
 /// True if no check fails.
-pub fn regressions(names: &[&str], tests: &Path) -> Outcome<bool> {
+pub fn regressions(words: &[&str], tests: &Path) -> Outcome<bool> {
+    let (levels, names) = match words {
+        ["--newest", names @ ..] => (vec![*LEVELS.end()], names),
+        names => (LEVELS.rev().collect(), names),
+    };
     let (all, mut failed) = (select(scenarios(&tests.join("regressions"))?, names)?, 0);
     for (name, text) in &all {
-        for level in LEVELS {
+        for &level in &levels {
             let failure = Failure::of(&at_level(name, text, level)?, None);
             if let Some(Failure(problem)) = failure.map_err(|fault| format!("{name}: {fault}"))? {
                 println!("{name}, protocol {level}: {problem}");
@@ -63,7 +68,7 @@ pub fn regressions(names: &[&str], tests: &Path) -> Outcome<bool> {
             }
         }
     }
-    println!("{} regressions at protocol levels {LEVELS:?}: {failed} runs failed", all.len());
+    println!("{} regressions at protocol levels {levels:?}: {failed} runs failed", all.len());
     Ok(failed == 0 && !all.is_empty())
 }
 

@@ -38,7 +38,7 @@ fn run(words: &[&str], sources: wide::Sources) -> Result<bool, Box<dyn Error>> {
     match words {
         ["digest", arguments @ ..] => digests::run(arguments, &sources),
         _ if !cfg!(debug_assertions) => {
-            Err("this build has no assertions: build it without --release".into())
+            Err("this build has no assertions: build it with --profile checked".into())
         }
         ["regressions", names @ ..] => folders::regressions(names, &sources.folder),
         ["injected", names @ ..] => folders::injected_bugs(names, &sources.folder),

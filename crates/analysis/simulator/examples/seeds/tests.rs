@@ -84,7 +84,7 @@ impl Inputs {
 fn searches() -> impl Iterator<Item = String> {
     let options = ["", " --known record"];
     let generated = GENERATED.into_iter().flat_map(move |search| options.map(|it| format!("{search}{it}")));
-    generated.chain(OTHERS.map(str::to_owned))
+    generated.chain(OTHERS.map(str::to_owned).into_iter().take(test_data::sample::size(2, OTHERS.len())))
 }
 
 /// The list has the kind of the scenario's first violation, and the kind of its second copy.

@@ -78,7 +78,7 @@ fn move_group(world: &mut World) {
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn at_every_point_of_a_transition() {
     let mut reference = moving(Loss::All);
     move_group(&mut reference);
@@ -105,7 +105,7 @@ fn at_every_point_of_a_transition() {
 /// A change that comes between the hand-out of a start and its delivery must not make a plan that does not know of
 /// the start.
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn a_change_between_the_hand_out_of_a_start_and_its_delivery_starts_nothing_twice() {
     let prefers = |node: &str| format!("<rsc_location id='l' rsc='a' node='{node}' score='100'/>");
     for moment in 0..150 {

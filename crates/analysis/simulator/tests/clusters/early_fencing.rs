@@ -427,7 +427,8 @@ fn random_run(seed: u64) -> usize {
 #[test]
 fn pauses_splits_and_bad_switches_do_no_harm() {
     let number = |name| std::env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
-    let (first, count) = (number("SEED").unwrap_or(0), number("SEEDS").unwrap_or(12));
+    let (first, count) =
+        (number("SEED").unwrap_or(0), number("SEEDS").unwrap_or(test_data::sample::size(3, 12)));
     let hurried: usize = (first..first.saturating_add(count)).map(random_run).sum();
     assert!(count < 12 || hurried > 0);
 }

@@ -20,7 +20,7 @@ fn leave(world: &mut World, name: &str) {
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn a_planner_that_orders_at_random_starts_nothing_twice() {
     for seed in SEEDS {
         let failure = Failure::of(&generate(seed), Some(Sabotage::RandomActions)).unwrap();
@@ -29,7 +29,7 @@ fn a_planner_that_orders_at_random_starts_nothing_twice() {
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn routine_work_needs_no_refusal() {
     for seed in SEEDS.take(8) {
         let kind = Failure::of_routine(&without_faults(seed)).unwrap().map(|it| it.kind());

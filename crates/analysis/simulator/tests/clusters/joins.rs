@@ -209,7 +209,8 @@ fn stop_at_each_delivery(name: &str, level: u16, begin: impl Fn(&mut World)) {
 /// Rule 4.34.7.
 #[test]
 fn a_node_that_is_stopped_while_it_joins_leaves_in_order() {
-    for (name, level) in [("node1", Levels::OWN.newest), ("node3", Levels::OWN.newest), ("node3", 3)] {
+    let cases = [("node1", Levels::OWN.newest), ("node3", Levels::OWN.newest), ("node3", 3)];
+    for (name, level) in test_data::sample::every(3, cases) {
         stop_at_each_delivery(name, level, |world| {
             world.step(world.id(name), Input::Shutdown { escalate: false });
             wait(world, 10_000, |world| world.host(name).ended.is_some());

@@ -199,6 +199,7 @@ fn harmless_faults_restart_nothing_and_monitoring_goes_on() {
 }
 
 #[test]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn a_node_that_dies_with_fifty_connections_restarts_no_service() {
     let mut world = started(3, 1012);
     world.reboot_after = None;

@@ -62,7 +62,7 @@ fn move_until(world: &mut World, action: &str, node: &str) {
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn no_story_notices_a_restart_at_any_delivery() {
     for (name, text) in scenarios("stories") {
         let mut story = Story::begin(&text, None).unwrap().only("restart");

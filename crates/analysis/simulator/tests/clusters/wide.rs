@@ -31,7 +31,7 @@ pub fn known_faults() -> KnownFaults {
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn each_known_fault_still_fails_its_check() {
     let (known, files) = (known_faults(), BTreeMap::from_iter(scenarios("known-faults")));
     assert_eq!(Vec::from_iter(files.keys()), Vec::from_iter(known.scenarios.keys()));

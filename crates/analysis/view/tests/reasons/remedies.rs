@@ -13,12 +13,9 @@ use super::super::input;
 test_data::test_scheduler_inputs!(what_a_cause_says_helps);
 
 fn what_a_cause_says_helps(inputs: &[Input]) {
-    let wrong = |inputs: &[Input]| inputs.iter().flat_map(unsolved).collect::<Vec<_>>();
-    let halves = inputs.split_at(inputs.len() / 2);
-    let wrong = std::thread::scope(|scope| {
-        let other = scope.spawn(|| wrong(halves.1));
-        [wrong(halves.0), other.join().unwrap()].concat()
-    });
+    let inputs = Vec::from_iter(test_data::sample::every(8, inputs));
+    let wrong =
+        test_data::sample::problems(&inputs, |it| Some(unsolved(it).join("; ")).filter(|it| !it.is_empty()));
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 

@@ -59,7 +59,8 @@ fn holds_in_all_states(setup: Setup) {
 #[test]
 #[allow(clippy::disallowed_methods, reason = "a longer search is asked for by hand")]
 fn larger_clusters_in_random_runs() {
-    let runs = std::env::var("RUNS").map_or(20, |text| text.parse().expect("RUNS is a number"));
+    let runs = std::env::var("RUNS")
+        .map_or(test_data::sample::size(4, 20), |text| text.parse().expect("RUNS is a number"));
     for setup in LARGE {
         let starts = random_runs(setup, runs).unwrap_or_else(|found| panic!("{setup:?}: {found:?}"));
         assert!(starts as u64 > runs, "{setup:?} admitted only {starts} operations");
@@ -67,40 +68,40 @@ fn larger_clusters_in_random_runs() {
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn two_nodes_in_all_states() {
     holds_in_all_states(TWO);
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn two_nodes_with_migration_in_all_states() {
     holds_in_all_states(MIGRATING);
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn two_nodes_with_restarts_and_reboots_in_all_states() {
     holds_in_all_states(Setup { restarts: true, ..TWO });
     holds_in_all_states(Setup { boots: true, ..TWO });
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn two_nodes_with_remembered_ends_in_all_states() {
     holds_in_all_states(Setup { numbers: true, ..TWO });
 }
 
 /// It has more states than a search can hold. Without a part of K11, two copies take up to 20 steps.
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn two_nodes_with_storage_fencing_in_all_runs_of_20_steps() {
     let states = within_steps(Setup { storage: true, ..TWO }, 20).unwrap_or_else(|found| panic!("{found:?}"));
     assert!(states > 10_000, "only {states} states");
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn each_assumption_is_needed() {
     let found = [
         exhaustive(Setup { broken: Broken::ProbeOvertakes, ..TWO }),

@@ -131,7 +131,7 @@ fn huge_sparse_files_in_a_report_are_skipped() {
 }
 
 #[test]
-#[ignore = "takes long: cargo xtask test runs it"]
+#[ignore = "takes long: cargo xtask soak runs it"]
 fn a_hole_that_was_archived_as_zeros_is_skipped() {
     let script = "truncate -s 17G lastlog; \
         { tar -c lastlog | head -c 512; dd if=/dev/zero bs=1M count=17K; tar -c r; } | systole incidents -";

@@ -1,36 +1,24 @@
-//! `cargo xtask soak`: the simulator's generated scenarios, for as long as is given, going on where they stopped. What it
+//! `cargo xtask soak --minutes N`: the simulator's generated scenarios, for as long as is given, going on where they stopped. What it
 //! counts begins anew when something that decides has changed.
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io::{Error, Result};
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use test_support::program;
-use test_support::report::{self, Report};
+use test_support::report;
 
-/// Crates whose sources decide what comes of a seed.
-const DECIDING: [&str; 10] = [
-    "xml",
-    "cib",
-    "language",
-    "transition",
-    "scheduler",
-    "interlock",
-    "cluster",
-    "cluster-types",
-    "random",
-    "simulator",
-];
-
-/// The runner's arguments in every test run, in two lanes that run side by side.
-pub const TEST: [&[&str]; 2] = [&["injected", "regressions", "wide 1 250"], &["wide 251 750"]];
+use crate::searches::{self, play};
+use crate::sources::Scope;
 
 /// `soak` looks at the clock after so many seeds.
 const BATCH: u64 = 100;
+
+/// The searches play the seeds before this one.
+const FIRST: u64 = 3001;
 
 pub struct Options {
     minutes: u64,
@@ -60,7 +48,7 @@ impl Options {
 /// Runs seeds that were not run before until the time is over.
 pub fn run(root: &Path, options: &Options) -> ExitCode {
     let soaked = Tally::read(root).and_then(|mut tally| {
-        let runner = program::example(root, "seeds").map_err(Error::other)?;
+        let runner = searches::runner(root).map_err(Error::other)?;
         tally.next = options.first.unwrap_or(tally.next);
         let last = tally.next.saturating_add(options.seeds);
         let time = Duration::from_secs(options.minutes.saturating_mul(60));
@@ -69,30 +57,6 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
         Ok(has_passed)
     });
     report::exit(soaked.map_err(|error| format!("soak: {error}")))
-}
-
-/// As a test: the same runs each time, however long they take, so that a failure comes from the change. They are not part of
-/// the tally.
-pub fn test(root: &Path, report: &mut Report) {
-    let run = |lane: &[&str]| {
-        let mut report = Report::default();
-        lane.iter().for_each(|arguments| record(root, arguments, &mut report));
-        report
-    };
-    std::thread::scope(|scope| {
-        for lane in TEST.map(|lane| scope.spawn(move || run(lane))) {
-            lane.join().map(|it| report.add(it)).unwrap_or_else(|_| report.fail("seeds were aborted", 1));
-        }
-    });
-}
-
-/// One test: the runner must exit with 0 for these arguments.
-pub fn record(root: &Path, arguments: &str, report: &mut Report) {
-    match program::example(root, "seeds").map_err(Error::other).and_then(|runner| play(&runner, arguments)) {
-        Ok(true) => report.pass(1),
-        Ok(false) => report.fail(format!("seeds {arguments}: some runs failed"), 1),
-        Err(error) => report.fail(format!("seeds {arguments}: {error}"), 1),
-    }
 }
 
 /// What was run since the last change of what decides.
@@ -108,7 +72,7 @@ struct Tally {
 impl Tally {
     fn read(root: &Path) -> Result<Tally> {
         let file = program::target(root).join("soak.txt");
-        let sources = digest(root)?;
+        let sources = format!("{:016x}", Scope::Search.fingerprint(root, "seeds").map_err(Error::other)?);
         let known = fs::read_to_string(&file).unwrap_or_default();
         let field =
             |name: &str| known.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default().trim();
@@ -116,7 +80,7 @@ impl Tally {
         let number = |name: &str| field(name).parse().ok().filter(|_| same).unwrap_or(0);
         let broken = field("broken").split(' ').filter(|_| same);
         Ok(Tally {
-            next: field("next").parse().unwrap_or(1),
+            next: field("next").parse().unwrap_or(FIRST),
             seeds: number("seeds"),
             broken: broken.filter_map(|seed| seed.parse().ok()).collect(),
             file,
@@ -149,33 +113,6 @@ fn soak(runner: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<b
         tally.write()?;
     }
     Ok(has_passed)
-}
-
-/// Whether the runner exits with 0. It has the lowest priority, so that tests on hosts keep their times.
-fn play(runner: &Path, arguments: &str) -> Result<bool> {
-    Ok(Command::new("nice").args(["-n", "19"]).arg(runner).args(arguments.split(' ')).status()?.success())
-}
-
-/// Of all sources that decide.
-fn digest(root: &Path) -> Result<String> {
-    let mut hasher = DefaultHasher::new();
-    for name in DECIDING {
-        digest_folder(&crate::layers::folder(root, name).join("src"), &mut hasher)?;
-    }
-    Ok(format!("{:016x}", hasher.finish()))
-}
-
-fn digest_folder(folder: &Path, hasher: &mut DefaultHasher) -> Result<()> {
-    let entries = fs::read_dir(folder)?.map(|entry| Ok(entry?.path()));
-    for path in entries.collect::<Result<BTreeSet<PathBuf>>>()? {
-        if path.is_dir() {
-            digest_folder(&path, hasher)?;
-        } else {
-            path.file_name().hash(hasher);
-            fs::read(&path)?.hash(hasher);
-        }
-    }
-    Ok(())
 }
 
 #[cfg(test)]

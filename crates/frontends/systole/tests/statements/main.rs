@@ -2,12 +2,6 @@
 //!
 //! `SEED=7` prints one seed's scenario and findings, and `SEED=1..5000` plays these seeds. `UPDATE=1` writes the list of known faults.
 
-#![allow(
-    clippy::disallowed_macros,
-    clippy::disallowed_methods,
-    reason = "it reads its list, and reports findings"
-)]
-
 mod answers;
 mod deck;
 
@@ -23,7 +17,7 @@ use simulator::scenario::{Look, observe};
 #[global_allocator]
 static MEMORY: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// The seeds of `cargo test`. The list of known faults has only these.
+/// The seeds of the soak. The list of known faults has only these.
 const SEEDS: RangeInclusive<u64> = 1..=60;
 
 const KNOWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/statements/known-faults.list");
@@ -83,7 +77,7 @@ fn statements_are_true_or_known_to_be_wrong() {
     let list = fs::read_to_string(KNOWN).unwrap();
     let known = KnownFaults::parse(&list).unwrap();
     let (mut total, mut differences, mut lines) = (Grades::default(), Vec::new(), String::new());
-    for seed in chosen.clone().unwrap_or(SEEDS) {
+    for seed in chosen.clone().unwrap_or(test_data::sample::size(1..=3, SEEDS)) {
         let (scenario, truth) = deck::draw(seed);
         if chosen == Some(seed..=seed) {
             println!(
