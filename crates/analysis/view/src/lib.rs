@@ -11,6 +11,7 @@ pub mod markup;
 pub mod overview;
 pub mod plain;
 pub mod preview;
+pub mod removal;
 pub mod simulation;
 pub mod status;
 pub mod summary;

@@ -16,6 +16,7 @@ use cib::difference::{Difference, What, differences};
 use commands::colour::{self, Colour};
 use commands::files::read_file;
 use commands::local_agents::LocalAgents;
+use commands::service::remove::Removal;
 use commands::{Problem, Session, clock, exit};
 use xml::Document;
 
@@ -127,13 +128,25 @@ fn apply(arguments: &Arguments) -> Result<Outcome, Problem> {
     if text.trim().is_empty() && !arguments.prune {
         eprintln!("Warning: {} is empty", arguments.file);
     }
-    Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
+    let edit = |configuration: &mut Configuration| {
         // read after the CIB, so that it covers every value in it
         let history = Session::open(None)?.history();
         let origins = arguments.agent_values.origins(&history);
         let preserve = Preserve { agents: origins.as_ref(), state: !arguments.prune, cluster: true };
         edit(arguments, modes, &text, preserve, &history, configuration)
-    })
+    };
+    let mut session = Session::open(None)?.strict();
+    if arguments.prune && session.is_live() {
+        let removal = Removal::of(&Configuration::new(session.cib()?), edit)?;
+        if removal.needs_stop {
+            return removal.carry_out(
+                &mut crate::service::watch(&mut session, crate::service::STOP_WAIT),
+                "systole",
+                edit,
+            );
+        }
+    }
+    session.edit("systole", edit)
 }
 
 fn edit(

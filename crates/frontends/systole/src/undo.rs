@@ -66,7 +66,7 @@ fn take_back(number: u64, options: &agent_values::Protection) -> Result<String, 
     };
     let removal = Removal::of(&Configuration::new(session.cib()?), edit)?;
     let mut watch = service::watch(&mut session, service::STOP_WAIT);
-    let (is_changed, kept) = match removal.has_guard {
+    let (is_changed, kept) = match removal.has_guard() || removal.needs_stop {
         true => removal.carry_out(&mut watch, "systole", edit)?,
         false => watch.session.edit("systole", edit)?,
     };

@@ -1,14 +1,11 @@
-//! Taking services out of the cluster, by `service remove` or by undoing their addition.
+//! Taking services out of the cluster, with a [stop before the edit](view::removal) that removes them.
 
 use change::Configuration;
-use change::unit_settings::GUARD;
+use view::removal::{self, Progress, cannot_stop};
 
-use super::{parts, primitives, refusal};
-use crate::outlook::Outlook;
+use super::{parts, refusal};
 use crate::watch::Watch;
-use crate::{Problem, copies, service_guard};
-
-const ROLE: &str = "target-role";
+use crate::{Problem, clock, copies, service_guard};
 
 /// The service and its sockets, and its address unless other members of the group remain.
 pub fn resources_of(configuration: &Configuration, service: xml::NodeId) -> Vec<String> {
@@ -26,11 +23,10 @@ pub fn resources_of(configuration: &Configuration, service: xml::NodeId) -> Vec<
 
 /// What an edit removes.
 pub struct Removal {
-    /// The primitives, each with its own target role.
-    resources: Vec<(String, String)>,
+    resources: removal::Removal,
     units: Vec<String>,
-    /// One of the units is guarded, as those of `service add` are.
-    pub has_guard: bool,
+    /// See [`removal::Removal::needs_stop`].
+    pub needs_stop: bool,
 }
 
 impl Removal {
@@ -41,29 +37,25 @@ impl Removal {
     ) -> Result<Removal, Problem> {
         let mut after = before.clone();
         edit(&mut after)?;
-        let remaining = std::collections::BTreeSet::from_iter(primitives(&after).map(|it| after.id(it)));
-        let gone = Vec::from_iter(primitives(before).filter(|it| !remaining.contains(before.id(*it))));
+        let resources = removal::Removal::between(before, &after);
+        let agents = resources.ids.iter().filter_map(|id| before.resource(id)).map(|it| before.agent(it));
         Ok(Removal {
-            resources: gone
-                .iter()
-                .map(|it| (before.id(*it).to_owned(), before.meta(*it, ROLE).unwrap_or_default()))
-                .collect(),
-            units: gone
-                .iter()
-                .map(|it| before.agent(*it))
-                .filter(|it| it.class == "systemd")
-                .map(|it| it.kind)
-                .collect(),
-            has_guard: gone.iter().any(|it| cib::value::is_true(before.meta(*it, GUARD).as_deref())),
+            units: agents.filter(|it| it.class == "systemd").map(|it| it.kind).collect(),
+            needs_stop: resources.needs_stop(before, &after, clock::now().into()),
+            resources,
         })
     }
 
-    pub fn ids(&self) -> Vec<&str> {
-        self.resources.iter().map(|it| &*it.0).collect()
+    pub fn ids(&self) -> &[String] {
+        &self.resources.ids
     }
 
-    /// Stops the resources, and then makes the edit, as one entry of the history. Once removed, they would be stopped in any
-    /// order and with the default timeout, after which their node is fenced.
+    /// Whether one of the units is guarded, as those of `service add` are.
+    pub fn has_guard(&self) -> bool {
+        self.resources.has_guard
+    }
+
+    /// Stops the resources, and then makes the edit, as one entry of the history.
     pub fn carry_out<T>(
         &self,
         watch: &mut Watch<'_>,
@@ -71,64 +63,26 @@ impl Removal {
         edit: impl Fn(&mut Configuration) -> Result<T, Problem>,
     ) -> Result<T, Problem> {
         watch.session.client()?.combine_writes();
-        let before = watch.session.edit(client_name, |it: &mut Configuration| {
-            let before = it.clone();
-            self.disable(it).map(|()| before)
+        let disabled = watch.session.edit(client_name, |it: &mut Configuration| {
+            let disabled = self.resources.disable(it, clock::now().into());
+            disabled.map_err(|id| refusal(cannot_stop(&id)).followed_by("Nothing was changed."))
         })?;
-        let stopped = watch.poll(|session| {
-            let outlook = Outlook::of(&session.cib()?)?;
-            match self.ids().into_iter().rfind(|id| !outlook.active_on(id).is_empty()) {
-                Some(id) if outlook.unsettled().is_empty() => Err(cannot_stop(id)),
-                active => Ok(active.map(|id| format!("the stop of {id}"))),
-            }
-        });
+        let stopped =
+            watch.poll(|session| match self.resources.progress(&session.cib()?, clock::now().into()) {
+                Progress::Done => Ok(None),
+                Progress::Stopping(id) => Ok(Some(format!("the stop of {id}"))),
+                Progress::Stuck(id) => Err(refusal(cannot_stop(&id))),
+            });
+        let command = if self.units.is_empty() { "resource delete" } else { "service remove" };
         stopped.map_err(|it| {
-            it.followed_by("It stays configured and disabled; 'systole service remove' finishes the removal.")
+            it.followed_by(&format!(
+                "It stays configured and disabled; 'systole {command}' finishes the removal."
+            ))
         })?;
         watch.session.edit(client_name, |it: &mut Configuration| {
-            self.restore_roles(it, &before);
+            disabled.restore(it);
             edit(it)
         })
-    }
-
-    fn disable(&self, configuration: &mut Configuration) -> Result<(), Problem> {
-        for id in self.ids() {
-            let Some(resource) = configuration.resource(id) else { continue };
-            configuration.set_meta(resource, &[(ROLE.to_owned(), "Stopped".to_owned())]);
-            // otherwise the members behind it would stop too
-            if let Some(group) =
-                configuration.container(resource).filter(|it| configuration.name(*it) == "group")
-                && configuration
-                    .primitives(group)
-                    .iter()
-                    .any(|it| !self.ids().contains(&configuration.id(*it)))
-            {
-                configuration.document.move_to(resource, group, None);
-            }
-        }
-        let outlook = Outlook::of(&configuration.document)?;
-        let stays = |id: &&str| {
-            !outlook.active_on(id).is_empty()
-                && outlook.unsettled().iter().all(|it| it.resource.as_deref() != Some(id))
-        };
-        self.ids()
-            .into_iter()
-            .rfind(stays)
-            .map_or(Ok(()), |id| Err(cannot_stop(id).followed_by("Nothing was changed.")))
-    }
-
-    /// An undo needs the resources as they were added.
-    fn restore_roles(&self, configuration: &mut Configuration, before: &Configuration) {
-        for (id, role) in &self.resources {
-            let Some(resource) = configuration.resource(id) else { continue };
-            configuration.set_meta(resource, &[(ROLE.to_owned(), role.clone())]);
-            if let Some(set) = configuration
-                .child(resource, "meta_attributes")
-                .filter(|it| !before.defines(configuration.id(*it)))
-            {
-                configuration.document.remove(set);
-            }
-        }
     }
 
     /// What stays on the hosts, a sentence each. Call it after the edit.
@@ -141,16 +95,10 @@ impl Removal {
             "The hosts keep the unit files and the data, and what was disabled at boot stays disabled. To run it without the \
              cluster, on one host: systemctl enable --now {words}"
         );
-        let guards = self.has_guard.then(|| service_guard::kept_guards(watch, &self.units));
+        let guards = self.has_guard().then(|| service_guard::kept_guards(watch, &self.units));
         let guards = guards.map(|it| {
             it.unwrap_or_else(|problem| vec![format!("It is unknown whether guards remain: {problem}")])
         });
         [general].into_iter().chain(guards.into_iter().flatten()).collect()
     }
-}
-
-fn cannot_stop(id: &str) -> Problem {
-    refusal(format!(
-        "the cluster cannot stop {id} now, for example because of maintenance: see 'systole why {id}'"
-    ))
 }

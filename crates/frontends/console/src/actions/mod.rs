@@ -107,17 +107,21 @@ pub fn apply(
             plan.carry_out(watch, CLIENT).map(|()| warnings)
         });
     }
-    if let [wish @ Wish::Undo { .. }] = wishes {
-        let edit = |it: &mut change::Configuration| edit::edit(it, wish, cluster);
-        let removal = Removal::of(&scene.configuration, edit)?;
-        if removal.has_guard {
-            return with_watch(client, LONGEST_JOB, |watch| {
-                removal.carry_out(watch, CLIENT, edit).map(|_| removal.leftovers(watch))
-            });
-        }
-    }
-    configure(cluster, &scene, wishes, &mut client)?;
-    let warning = client.not_stored().map(str::to_owned);
+    let edit = |it: &mut change::Configuration| edit_all(it, wishes, cluster);
+    let removal = Removal::of(&scene.configuration, edit)?;
+    let warning = if removal.needs_stop || removal.has_guard() && matches!(wishes, [Wish::Undo { .. }]) {
+        let warning = with_watch(client, LONGEST_JOB, |watch| {
+            removal.carry_out(watch, CLIENT, edit)?;
+            let not_stored = watch.session.client()?.not_stored().map(str::to_owned);
+            Ok(not_stored.into_iter().chain(removal.leftovers(watch)).collect())
+        })?;
+        client = client_for(cluster, wishes)?;
+        client.set_command(&command);
+        warning
+    } else {
+        configure(cluster, &scene, wishes, &mut client)?;
+        client.not_stored().map(str::to_owned)
+    };
     client.set_timeout(LONGEST_JOB);
     let operated = operate(&scene, wishes, &mut client);
     if has_job {
@@ -198,22 +202,27 @@ fn configure(
 ) -> Result<Vec<String>, Problem> {
     let before = &scene.configuration.document;
     let mut after = change::Configuration::new(before.clone());
-    let mut notes = Vec::new();
-    for wish in wishes {
-        // each wish builds on the finished result of those before it, as its form showed it
-        let previous = after.clone();
-        notes.extend(edit::edit(&mut after, wish, cluster)?);
-        commands::cib_file::unmask(&previous.document, &mut after.document)?;
-        notes.extend(cib::fit::fit(&previous.document, &mut after.document));
-        if matches!(wish, Wish::Define { .. } | Wish::Write { .. } | Wish::Chain(_) | Wish::Add(_)) {
-            checks::definitions(&previous, &after)?;
-        }
-    }
+    let mut notes = edit_all(&mut after, wishes, cluster)?;
     let found = checks::result(cluster, &scene.configuration, &after, wishes)?;
     notes.retain(|note| !found.contains(note));
     notes.extend(found);
     let expect = target.is_shared().then(|| scene.live.as_ref().map(|live| live.version)).flatten();
     notes.extend(target.patch(before, &after.document, expect)?);
+    Ok(notes)
+}
+
+fn edit_all(after: &mut change::Configuration, wishes: &[Wish], cluster: &Cluster) -> edit::Notes {
+    let mut notes = Vec::new();
+    for wish in wishes {
+        // each wish builds on the finished result of those before it, as its form showed it
+        let previous = after.clone();
+        notes.extend(edit::edit(after, wish, cluster)?);
+        commands::cib_file::unmask(&previous.document, &mut after.document)?;
+        notes.extend(cib::fit::fit(&previous.document, &mut after.document));
+        if matches!(wish, Wish::Define { .. } | Wish::Write { .. } | Wish::Chain(_) | Wish::Add(_)) {
+            checks::definitions(&previous, after)?;
+        }
+    }
     Ok(notes)
 }
 

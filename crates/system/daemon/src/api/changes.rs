@@ -1,6 +1,6 @@
 //! Who changed the configuration, and taking one change back.
 
-use api::{ChangesQuery, CibChange, CibChanged, CibOperation, DifferenceKind, Problem, Undo};
+use api::{ChangesQuery, CibChanged, DifferenceKind, Problem, Undo};
 use axum::Json;
 use change::Configuration;
 use cib::difference::What;
@@ -10,7 +10,7 @@ use cluster::{ConfigurationChange, Reply};
 use xml::Document;
 
 use super::caller::Caller;
-use super::routes::{Answer, Asked, Sent, change_cib};
+use super::routes::{Answer, Asked, Sent};
 use super::unstored::NotStored;
 use super::{ANSWER, Failure};
 
@@ -26,7 +26,8 @@ pub(super) async fn changes(
     Ok(Json(known.into_iter().map(|it| told(it, query.patches)).collect()))
 }
 
-/// Undoes one change and keeps later ones. Conflicts with later changes are refused and listed.
+/// Undoes one change and keeps later ones. Conflicts with later changes are refused and listed. If it removes a
+/// resource that needs more than the default time to stop, the answer waits for that stop.
 #[utoipa::path(post, path = "/v1/changes/undo", request_body = Undo,
     responses((status = 200, body = CibChanged,
                headers(("x-not-stored" = String, description = "Why the change is not on the disk of this node"))),
@@ -39,19 +40,11 @@ pub(super) async fn undo(caller: Caller, Sent(undo): Sent<Undo>) -> Answer<(NotS
         let text = format!("the history has no change {}", undo.number);
         return Err(Problem::new("no-such-object", 105, text).into());
     };
-    let Reply::Xml(text) = caller.ask(cluster::Request::Query(Default::default()), Some(ANSWER)).await?
-    else {
-        return Err(Problem::new("failed", 70, "the node returned no CIB").into());
-    };
-    let mut change = CibChange::new(CibOperation::Patch);
-    let now = Document::parse(&text).map_err(|error| Problem::new("failed", 70, error.to_string()))?;
-    change.expect = Some(cib::Version::of(&now).into());
-    let (patch, kept) = without(now, found, &Origins::of(&all))?;
-    change.xml = Some(patch);
-    change.dry_run = undo.dry_run;
-    let (not_stored, mut answer) = change_cib(caller, Sent(change)).await?;
-    answer.warnings.extend(kept);
-    Ok((not_stored, answer))
+    let (found, origins) = (found.clone(), Origins::of(&all));
+    let edit = move |it: &mut Configuration| take_back(it, &found, &origins);
+    // a client that gives up must not leave it half done
+    let work = tokio::spawn(super::edits::apply(caller, edit, undo.dry_run));
+    work.await.map_err(|error| Problem::new("failed", 70, error.to_string()))?
 }
 
 /// The warnings about data guards for a dry run, which the node answers only with the resulting CIB.
@@ -74,17 +67,21 @@ async fn known(caller: &Caller, after: u64) -> Result<Vec<ConfigurationChange>, 
     }
 }
 
-/// The patch set that takes the change back from this CIB, and the values of agents that it leaves alone.
-fn without(now: Document, change: &api::Change, origins: &Origins) -> Result<(String, Vec<String>), Problem> {
+/// Gives the values of agents that it leaves alone.
+fn take_back(
+    configuration: &mut Configuration,
+    change: &api::Change,
+    origins: &Origins,
+) -> Result<Vec<String>, Problem> {
     let conflict = |text: String| Problem::new("patch-failed", 1, text);
     let parse = |text: &str| Document::parse(text).map_err(|error| conflict(error.to_string()));
     let patch = |text: &str| Patchset::parse(&parse(text)?).map_err(|refusal| conflict(refusal.to_string()));
     let patches = change.patches.as_ref().ok_or_else(|| {
         conflict(format!("change {} was too large to be stored: it cannot be undone", change.number))
     })?;
-    let mut configuration = Configuration::new(now.clone());
+    let now = configuration.document.clone();
     let undone = change::undo::undo(
-        &mut configuration,
+        configuration,
         &patch(&patches.forward)?,
         &patch(&patches.backward)?,
         Some(origins),
@@ -95,11 +92,11 @@ fn without(now: Document, change: &api::Change, origins: &Origins) -> Result<(St
     })?;
     let kept: Vec<String> = kept.iter().map(ToString::to_string).collect();
     let difference = Patchset::compare(&now, &configuration.document, Options::default());
-    let difference = difference.ok_or_else(|| Problem {
+    difference.ok_or_else(|| Problem {
         details: kept.clone(),
         ..conflict(format!("nothing is left to undo of change {}", change.number))
     })?;
-    Ok((difference.to_document().to_string(), kept))
+    Ok(kept)
 }
 
 fn told(change: ConfigurationChange, with_patches: bool) -> api::Change {

@@ -7,6 +7,7 @@ mod caller;
 mod changes;
 mod checks;
 mod convert;
+mod edits;
 mod events;
 mod failover;
 mod hosts;

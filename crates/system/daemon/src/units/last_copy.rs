@@ -29,24 +29,12 @@ impl Cluster {
         }
     }
 
-    /// On a thread with the stack that the scheduler needs.
     async fn forecast(&self, resource: &str, question: fn(Placement) -> bool) -> Option<bool> {
         let (text, resource, node) = (self.query(None).await?, resource.to_owned(), self.node.clone());
-        let (sender, answer) = tokio::sync::oneshot::channel();
-        let work = move || {
-            let now = jiff::Timestamp::now().as_second();
-            let clock = cib::iso8601::DateTime::from_timestamp(now, platform::zone::offset_at(now)).into();
-            sender.send(
-                xml::Document::parse(&text)
-                    .is_ok_and(|cib| question(Placement { cib, clock, resource, node })),
-            )
-        };
-        std::thread::Builder::new()
-            .name("forecast".to_owned())
-            .stack_size(crate::setup::NODE_STACK)
-            .spawn(work)
-            .ok()?;
-        answer.await.ok()
+        crate::blocking::forecast(move |clock| {
+            xml::Document::parse(&text).is_ok_and(|cib| question(Placement { cib, clock, resource, node }))
+        })
+        .await
     }
 
     /// Whether a start whose check has not passed is to fail: once on each node, and only if another one can take over.
