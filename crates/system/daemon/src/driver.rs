@@ -35,9 +35,7 @@ pub(crate) enum Command {
         reply: oneshot::Sender<Reply>,
     },
     /// The host's wish to shut down (SIGTERM).
-    Shutdown {
-        escalate: bool,
-    },
+    Shutdown,
     /// The supervisor's question whether this thread still works.
     Ping(oneshot::Sender<()>),
     /// Its question what a restart would interrupt. If nothing, and it `ends`, the node makes room for its successor.
@@ -284,7 +282,7 @@ impl Driver {
                 self.waiting.insert(id, reply);
                 Some(Input::Request { id, client, request })
             }
-            Command::Shutdown { escalate } => Some(Input::Shutdown { escalate }),
+            Command::Shutdown => Some(Input::Shutdown { escalate: false }),
             Command::ShareEvents(events) => {
                 let mut outbox = Vec::new();
                 self.node.share_events(events, &mut outbox);

@@ -230,7 +230,7 @@ impl Watch {
             if !stays(view.members.len(), found.len(), true) {
                 self.journal.daemon(Severity::Error, reason_to_leave(&*self.engine, &found));
                 // the node may have ended already
-                let _ = self.commands.send(Command::Shutdown { escalate: false }).await;
+                let _ = self.commands.send(Command::Shutdown).await;
                 return;
             }
             if !found.is_empty() {

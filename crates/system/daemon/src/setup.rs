@@ -344,23 +344,21 @@ pub(crate) fn uuid() -> String {
     format!("{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..])
 }
 
-/// SIGTERM and SIGINT: leave; a second one: at once (rule 4.34.3).
+/// SIGTERM and SIGINT: leave. A repeated one changes nothing (rule 4.34.3).
 pub(crate) async fn forward_signals(commands: mpsc::Sender<Command>) {
     let (Ok(mut term), Ok(mut int)) = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
     else {
         tracing::error!("cannot handle signals; stop this daemon through its API");
         return;
     };
-    let mut escalate = false;
     loop {
         tokio::select! {
             _ = term.recv() => {}
             _ = int.recv() => {}
         }
-        if commands.send(Command::Shutdown { escalate }).await.is_err() {
+        if commands.send(Command::Shutdown).await.is_err() {
             return;
         }
-        escalate = true;
     }
 }
 

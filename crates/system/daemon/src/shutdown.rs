@@ -12,7 +12,7 @@ pub(crate) async fn watch(commands: mpsc::Sender<Command>) {
         Ok(_lock) => {
             tracing::info!("systemd-logind announced that the host is shutting down");
             // the driver may have ended already
-            let _ = commands.send(Command::Shutdown { escalate: false }).await;
+            let _ = commands.send(Command::Shutdown).await;
             // the lock goes with this process
             std::future::pending::<()>().await;
         }

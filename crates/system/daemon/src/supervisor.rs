@@ -128,11 +128,8 @@ impl Supervision {
         loop {
             starts_to_leave += u32::from(signals.asked());
             let is_successor = checkpoint::is_unfinished(&self.paths.running);
-            let must_leave = || {
-                checkpoint::is_unfinished(&self.paths.running)
-                    && starts_to_leave < MOST_STARTS_TO_LEAVE
-                    && !signals.is_escalated()
-            };
+            let must_leave =
+                || checkpoint::is_unfinished(&self.paths.running) && starts_to_leave < MOST_STARTS_TO_LEAVE;
             let begun = Instant::now();
             let may_be_leaving = self.finishes_stop && found.is_some();
             let problem = match found.take().map_or_else(|| self.start(signals.asked()), Ok) {
@@ -214,7 +211,7 @@ impl Supervision {
     }
 
     /// Until the daemon has ended, or has been killed because it hung (rule 4.38.4). `may_be_leaving`: it may have had a SIGTERM
-    /// already, and a second one would end it with its resources running.
+    /// already, and a second one would end a daemon before 0.6.0 with its resources running.
     fn watch(
         &self,
         daemon: &Daemon,
@@ -257,7 +254,7 @@ impl Supervision {
     }
 }
 
-/// Unlike a signal, this changes nothing for a daemon that is leaving.
+/// In all releases, this changes nothing for a daemon that is leaving.
 fn ask_to_leave(paths: &Paths) -> client::Result<api::Done> {
     let mut client = client::Client::connect_once(&paths.socket)?;
     client.set_timeout(ANSWER_TIME);

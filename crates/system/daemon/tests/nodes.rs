@@ -288,6 +288,7 @@ fn scenarios() -> ExitCode {
             restarts::a_stop_during_a_restart_stops_the_resources,
         ),
         ("each_node_gives_the_events_of_all", records::each_node_gives_the_events_of_all),
+        ("further_signals_do_not_cut_a_stop_short", restarts::further_signals_do_not_cut_a_stop_short),
         ("a_stop_outlives_a_crash", restarts::a_stop_outlives_a_crash),
         ("a_stop_ends_if_the_successor_finds_no_corosync", a_stop_ends_if_the_successor_finds_no_corosync),
         (

@@ -167,10 +167,7 @@ impl Driver {
             Command::Request { client, request, reply } => {
                 tokio::spawn(relay::answer(self.cluster.clone(), client, request, reply));
             }
-            Command::Shutdown { escalate: true } => {
-                out.push(Effect::Exit("second signal; resources keep running"))
-            }
-            Command::Shutdown { escalate: false } => {
+            Command::Shutdown => {
                 self.listener.abort();
                 self.server.shut_down(now_since(self.start), out);
             }

@@ -21,8 +21,8 @@ pub(super) struct Signals(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
-    /// How often the node was asked to stop. The second request means at once.
-    stops: u32,
+    /// The node was asked to stop.
+    is_asked: bool,
     target: Option<Pid>,
     /// A request to stop is kept from the target, which it would kill.
     is_held: bool,
@@ -31,19 +31,17 @@ struct State {
 impl State {
     fn forward(&self) {
         // it may have ended in this moment
-        let _ = self
-            .target
-            .filter(|_| self.stops > u32::from(self.is_held))
-            .map(|pid| kill_process(pid, Signal::TERM));
+        let _ =
+            self.target.filter(|_| self.is_asked && !self.is_held).map(|pid| kill_process(pid, Signal::TERM));
     }
 }
 
 impl Signals {
-    /// `is_asked`: the first request to stop has come already.
+    /// `is_asked`: the request to stop has come already.
     pub fn start(is_asked: bool) -> io::Result<Signals> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (signals, (ready_in, ready)) = (Signals::default(), std::sync::mpsc::channel());
-        lock(&signals.0).stops = is_asked.into();
+        lock(&signals.0).is_asked = is_asked;
         let own = signals.clone();
         std::thread::Builder::new().name("signals".to_owned()).spawn(move || {
             runtime.block_on(async move {
@@ -63,9 +61,11 @@ impl Signals {
         // while this is locked, no other daemon is started
         let mut state = lock(&self.0);
         if is_stop {
-            state.stops = state.stops.saturating_add(1);
-            state.forward();
-        } else if let Some(pid) = state.target.filter(|_| state.stops == 0) {
+            // only once: during an upgrade, a second signal would end a daemon before 0.6.0 with its resources running
+            if !std::mem::replace(&mut state.is_asked, true) {
+                state.forward();
+            }
+        } else if let Some(pid) = state.target.filter(|_| !state.is_asked) {
             logging::flush();
             logging::stderr_line(
                 logging::Priority::Error,
@@ -76,15 +76,10 @@ impl Signals {
 
     /// Whether the node is to stop.
     pub fn asked(&self) -> bool {
-        lock(&self.0).stops > 0
+        lock(&self.0).is_asked
     }
 
-    /// Whether it is to stop at once.
-    pub fn is_escalated(&self) -> bool {
-        lock(&self.0).stops > 1
-    }
-
-    /// The daemon that gets the signals from now on. `is_held`: a first request to stop waits for [`release`](Self::release).
+    /// The daemon that gets the signals from now on. `is_held`: a request to stop waits for [`release`](Self::release).
     pub fn forward_to(&self, daemon: Option<Pid>, is_held: bool) {
         let mut state = lock(&self.0);
         (state.target, state.is_held) = (daemon, is_held);

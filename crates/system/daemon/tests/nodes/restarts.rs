@@ -238,6 +238,25 @@ pub fn a_stop_outlives_a_crash() {
     assert_eq!(node.calls(), "start start-done stop stop-done");
 }
 
+/// Rule 4.34.3.
+pub fn further_signals_do_not_cut_a_stop_short() {
+    let mut node = Node::running();
+    node.hold("stop");
+    node.stop();
+    node.await_calls("start start-done stop");
+    let daemon = node.daemon();
+    for name in ["-TERM", "-INT"] {
+        signal(name, &node.supervisor.id().to_string());
+        signal(name, &daemon);
+    }
+    std::thread::sleep(Duration::from_millis(500));
+    assert_eq!(node.client().status().unwrap().pid.to_string(), daemon);
+    node.restart("-KILL", &daemon);
+    node.release("stop");
+    assert_eq!(end(&mut node.supervisor), Some(0));
+    assert_eq!(node.calls(), "start start-done stop stop-done");
+}
+
 /// Rule 4.38.8. No record can be created while the directory is away.
 pub fn without_a_record_a_stop_runs_and_a_start_is_refused() {
     let node = Node::running();
