@@ -3,7 +3,9 @@
 #[cfg(test)]
 mod tests;
 
-use cluster::event::{Departure, PlannedChange, Subject, Topic};
+use std::collections::BTreeSet;
+
+use cluster::event::{Departure, MemberEnd, PlannedChange, Subject, Topic};
 use cluster::fencing::DC_CLIENT;
 use cluster::fencing::power::EARLY_CLIENT;
 use cluster::{EventKind, ExecutionStatus, FenceRecord, FenceState};
@@ -32,32 +34,78 @@ pub(crate) struct Phrases {
     node: String,
     is_dc: bool,
     is_quorate: bool,
+    /// The members have changed, and their join round has not ended.
+    is_joining: bool,
+    /// Nodes whose host is there without its daemon. They are lost only when the cluster stops waiting for it (rule 4.38.1).
+    restarting: BTreeSet<String>,
 }
 
 impl Phrases {
     pub(crate) fn new(node: &str) -> Phrases {
-        Phrases { node: node.to_owned(), is_dc: false, is_quorate: false }
+        Phrases {
+            node: node.to_owned(),
+            is_dc: false,
+            is_quorate: false,
+            is_joining: false,
+            restarting: BTreeSet::new(),
+        }
     }
 
     pub(crate) fn log(&mut self, kind: &str, event: &EventKind) {
-        for Phrase { program, priority, text, labels } in self.of(event) {
+        let lost = self.given_up(event);
+        for Phrase { program, priority, text, labels } in self.of(&lost, event) {
             let labels = labels.unwrap_or_else(|| Labels::of(event));
             // the end tells `incidents`, and people, that Pacemaker has not written this
             emit(priority, Some(program), kind, &labels, &|| format!("{} | systole", api::mask_urls(&text)));
         }
     }
 
-    fn of<'a>(&mut self, event: &'a EventKind) -> Vec<Phrase<'a>> {
+    /// The restarting nodes that the cluster no longer waits for. It plans nothing while it does.
+    fn given_up(&mut self, event: &EventKind) -> BTreeSet<String> {
         match event {
-            EventKind::Joined { dc, .. } => {
-                self.is_dc = *dc == self.node;
-                Vec::new()
+            EventKind::Planned { .. } | EventKind::Settled if !self.is_joining => {
+                std::mem::take(&mut self.restarting)
+            }
+            EventKind::FenceStarted(record) | EventKind::FenceDone(record) if record.takes_down() => {
+                self.restarting.take(&*record.target).into_iter().collect()
+            }
+            _ => BTreeSet::new(),
+        }
+    }
+
+    fn of<'a>(&mut self, given_up: &'a BTreeSet<String>, event: &'a EventKind) -> Vec<Phrase<'a>> {
+        given_up.iter().map(|node| node_state(node, "lost", Warning)).chain(self.of_event(event)).collect()
+    }
+
+    fn departure<'a>(&mut self, end: &'a MemberEnd) -> Option<Phrase<'a>> {
+        if end.how == Departure::Daemon {
+            self.restarting.insert(end.node.clone());
+            return None;
+        }
+        self.restarting.remove(&end.node);
+        Some(node_state(&end.node, "lost", if end.how == Departure::Left { Notice } else { Warning }))
+    }
+
+    fn of_event<'a>(&mut self, event: &'a EventKind) -> Vec<Phrase<'a>> {
+        match event {
+            EventKind::Joined { dc, members, starts, .. } => {
+                (self.is_dc, self.is_joining) = (*dc == self.node, false);
+                // a host can boot faster than Corosync misses it
+                let has_booted = |node: &&String| {
+                    starts.iter().any(|it| it.node == **node && it.start.rebooted == Some(true))
+                };
+                let back = members.iter().filter(|node| self.restarting.remove(*node));
+                back.filter(has_booted)
+                    .flat_map(|it| [node_state(it, "lost", Warning), node_state(it, "member", Notice)])
+                    .collect()
             }
             EventKind::View { came, ends, quorate, .. } => {
-                let priority = |how| if how == Departure::Left { Notice } else { Warning };
-                let lost = ends.iter().map(|end| node_state(&end.node, "lost", priority(end.how)));
-                let came = came.iter().map(|node| node_state(node, "member", Notice));
-                lost.chain(came).chain(self.quorum(*quorate)).collect()
+                self.is_joining |= !came.is_empty() || !ends.is_empty();
+                let mut phrases = Vec::from_iter(ends.iter().filter_map(|end| self.departure(end)));
+                let new = came.iter().filter(|node| !self.restarting.contains(*node));
+                phrases.extend(new.map(|node| node_state(node, "member", Notice)));
+                phrases.extend(self.quorum(*quorate));
+                phrases
             }
             EventKind::Notice { topic: Some(topic), subject, .. } => self.notice(*topic, subject),
             EventKind::Planned { transition, changes, .. } if self.is_dc => {

@@ -31,7 +31,8 @@ fn rows(node: &str, events: &[Value]) -> Vec<String> {
     let (mut phrases, mut rows) = (Phrases::new(node), Vec::new());
     for event in events {
         let event = serde_json::from_value(event.clone()).unwrap();
-        for Phrase { program, priority, text, .. } in phrases.of(&event) {
+        let lost = phrases.given_up(&event);
+        for Phrase { program, priority, text, .. } in phrases.of(&lost, &event) {
             rows.push(format!("| `{}` | `{program}` | {} |", text.replace('|', "\\|"), priority.name()));
         }
     }
@@ -83,4 +84,32 @@ fn routine_events_raise_no_alert() {
     let rows = rows("n1", &events);
     assert!(rows.iter().all(|it| it.ends_with("notice |") && !it.contains("terminated")), "{rows:#?}");
     assert!(rows.len() == 5 && rows[2].contains("Result of probe operation for web on guest"), "{rows:#?}");
+}
+
+#[test]
+fn a_daemon_is_lost_only_if_the_cluster_stops_waiting_for_it() {
+    let joined = |fields| {
+        with(json!({"what": "joined", "dc": "n1", "members": [], "cib_version": "", "cib_from": ""}), &fields)
+    };
+    let planned = || json!({"what": "planned", "transition": 7, "actions": 0, "summary": []});
+    let gone = |how| view(&json!({"ends": [{"node": "n3", "how": how}]}));
+    let came = || view(&json!({"came": ["n3"]}));
+    let back = |rebooted: bool| {
+        let start = json!({"node": "n3", "started_ms": 0, "previous": "abrupt", "rebooted": rebooted});
+        joined(json!({"members": ["n3"], "starts": [start]}))
+    };
+    for (rest, expected) in [
+        (vec![came(), back(false), planned()], ""),
+        (vec![came(), back(true), planned()], "lost member"),
+        (vec![planned(), fencing(&json!({})), came(), back(true)], "lost member"),
+        (vec![fencing(&json!({"what": "fence_started"}))], "lost"),
+        (vec![came(), gone("daemon"), joined(json!({})), json!({"what": "settled"})], "lost"),
+        (vec![came(), gone("host"), joined(json!({})), planned()], "lost"),
+    ] {
+        // the first plan was made before the loss
+        let events = [vec![gone("daemon"), planned(), joined(json!({}))], rest].concat();
+        let rows = rows("n2", &events);
+        let states = rows.iter().filter_map(|it| it.split_once("state is now ")?.1.split('`').next());
+        assert_eq!(Vec::from_iter(states).join(" "), expected, "{events:?}");
+    }
 }
