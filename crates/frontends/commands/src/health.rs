@@ -8,7 +8,7 @@ use cib::options::NoQuorumPolicy;
 use cluster_types::ExecutionStatus;
 use cluster_types::fencing::devices::Devices;
 use cluster_types::fencing::outlook::{self, NodeOutlook};
-use cluster_types::fencing::{EXECUTOR_LOST, OWNER_LOST, TARGET_RETURNED, WATCHDOG_DEVICE};
+use cluster_types::fencing::{EXECUTOR_LOST, NO_DEVICE, OWNER_LOST, TARGET_RETURNED, WATCHDOG_DEVICE};
 use view::health::Health;
 use view::why::{Complaint, Facts, FenceTrouble, FencingLoop, Unproven, Votes};
 
@@ -72,7 +72,7 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
             true => Some(FenceTrouble::Impossible { reason: node.missing.join("; ") }),
             false if node.pretends => Some(FenceTrouble::Impossible { reason: PRETENDS.to_owned() }),
             false if is_never_reset() => Some(FenceTrouble::Impossible { reason: NEVER_RESET.to_owned() }),
-            false => failures(history, &node.node).or_else(|| {
+            false => failures(configuration, history, &node).or_else(|| {
                 (node.ways.iter().all(|it| it.ask) && !is_tested()).then_some(FenceTrouble::Unverified)
             }),
         };
@@ -104,8 +104,20 @@ fn outlooks(configuration: &Configuration, cib: &Cib, devices: &Devices, watchdo
 }
 
 /// The failed attempts since a device last fenced the node. A manual confirmation says nothing about the device, nor
-/// does an attempt that the loss of a node has interrupted.
-pub fn failures(history: &[api::Fencing], node: &str) -> Option<FenceTrouble> {
+/// does an attempt that the loss of a node has interrupted, or one that lacked a device which the node has now.
+pub fn failures(
+    configuration: &Configuration,
+    history: &[api::Fencing],
+    outlook: &NodeOutlook,
+) -> Option<FenceTrouble> {
+    let node = &outlook.node;
+    // a device that is asked for its hosts may not list this one
+    let has_device = outlook.ways.iter().any(|it| !it.ask);
+    let is_outdated = |it: &api::Fencing| {
+        it.status == ExecutionStatus::NoFenceDevice.number()
+            && (has_device && it.reason == NO_DEVICE
+                || record::read(configuration, node, record::CHECKED).is_some_and(|check| check.at > it.at))
+    };
     let own = || {
         history.iter().filter(|it| it.action != "on" && !it.merged && it.target.eq_ignore_ascii_case(node))
     };
@@ -113,7 +125,8 @@ pub fn failures(history: &[api::Fencing], node: &str) -> Option<FenceTrouble> {
     let failed = own().filter(|it| it.state == "failed" && it.status != ExecutionStatus::Cancelled.number());
     let is_interrupted =
         |it: &api::Fencing| [OWNER_LOST, EXECUTOR_LOST, TARGET_RETURNED].contains(&&*it.reason);
-    let failed: Vec<_> = failed.filter(|it| Some(it.at_ms) > success && !is_interrupted(it)).collect();
+    let failed: Vec<_> =
+        failed.filter(|it| Some(it.at_ms) > success && !is_interrupted(it) && !is_outdated(it)).collect();
     let reason = view::plain::plain(&failed.iter().max_by_key(|it| it.at_ms)?.reason).into_owned();
     Some(FenceTrouble::Failed { times: failed.len(), reason })
 }

@@ -25,3 +25,6 @@ pub const WATCHDOG_AGENT: &str = "fence_watchdog";
 pub const OWNER_LOST: &str = "the node that managed it is lost";
 pub const EXECUTOR_LOST: &str = "the node that used the device is lost";
 pub const TARGET_RETURNED: &str = "the node came back meanwhile, and was lost again";
+
+/// The reason of a fencing for which no node has offered a device.
+pub const NO_DEVICE: &str = "no device can fence it";

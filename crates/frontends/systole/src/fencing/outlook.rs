@@ -64,8 +64,10 @@ impl<'a> Overview<'a> {
 
     /// Whether the latest attempt to fence some node failed, or a device is distrusted.
     pub fn has_failed(&self, history: &[Fencing]) -> bool {
-        let has_failed = |node: &String| commands::health::failures(history, node).is_some();
-        self.nodes.iter().any(|node| has_failed(node) || !self.distrusted(node).is_empty())
+        outlook(&self.fences.devices, &self.nodes, self.watchdog).iter().any(|one| {
+            commands::health::failures(self.configuration, history, one).is_some()
+                || !self.distrusted(&one.node).is_empty()
+        })
     }
 
     /// The newest proof that the node can be fenced.
