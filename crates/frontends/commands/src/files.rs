@@ -101,6 +101,16 @@ pub fn refuse_to_drop_plugins(cib: &xml::Document) -> Result<(), Problem> {
     Err(Problem::new(crate::exit::CONFIG, text))
 }
 
+/// For starting a program whose files other users must not read (rule 4.2.1). A stricter umask stays. It affects all threads.
+pub fn with_agents_umask<T>(start: impl FnOnce() -> T) -> T {
+    let least = rustix::fs::Mode::from_bits_truncate(0o026);
+    let own = rustix::process::umask(least);
+    rustix::process::umask(own | least);
+    let result = start();
+    rustix::process::umask(own);
+    result
+}
+
 /// Lets all users read the files that this process creates from now on, whatever its umask was.
 pub fn make_new_files_public() {
     rustix::process::umask(rustix::fs::Mode::from_bits_truncate(0o022));

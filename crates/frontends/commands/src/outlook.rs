@@ -35,6 +35,8 @@ impl std::fmt::Display for Pending {
 struct Place {
     /// Ids under which it can be asked for: its own, without instance number, and its containers'.
     names: Vec<String>,
+    /// The id of its clone or bundle, or else its own.
+    counts_as: String,
     active_on: Vec<String>,
     planned_on: Vec<String>,
     is_promoted: bool,
@@ -254,6 +256,19 @@ impl Outlook {
         self.nodes_of(id, |place| &place.active_on)
     }
 
+    /// The resources that were active `before`, on `node` if one is given, and are active nowhere now. A group counts by its
+    /// members, and a clone or bundle as a whole.
+    pub fn stopped_since(&self, before: &Outlook, node: Option<&str>) -> Vec<String> {
+        let active = |outlook: &Outlook, node: Option<&str>| {
+            let is_active =
+                |place: &&Place| place.active_on.iter().any(|it| node.is_none_or(|node| it == node));
+            std::collections::BTreeSet::from_iter(
+                outlook.places.iter().filter(is_active).map(|it| it.counts_as.clone()),
+            )
+        };
+        Vec::from_iter(&active(before, node) - &active(self, None))
+    }
+
     /// Nodes on which it would be active after the next plan; sorted.
     pub fn planned_on(&self, id: &str) -> Vec<String> {
         self.nodes_of(id, |place| &place.planned_on)
@@ -320,7 +335,9 @@ fn places(model: &Model) -> Vec<Place> {
         .map(|(id, resource)| {
             let name = |node: scheduler::model::NodeId| model.nodes[node].name.to_string();
             let runs = resource.next_role > Role::Stopped;
+            let top = &model.resources[model.top_of(id)];
             Place {
+                counts_as: if top.is_group() { &resource.id } else { &top.id }.to_string(),
                 names: names(model, id),
                 is_promoted: resource.current_role == Role::Promoted,
                 active_on: resource.active_on.iter().map(|node| name(*node)).collect(),

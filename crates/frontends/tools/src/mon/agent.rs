@@ -46,7 +46,7 @@ pub fn detach(words: &[String], pid_file: Option<&str>) -> ExitCode {
 }
 
 /// Runs `program` for each operation that ends (and each fencing, if wanted), for ever.
-pub fn watch(program: &str, recipient: &str, fencing: bool, write: impl Fn()) -> ExitCode {
+pub fn watch(program: &str, recipient: Option<&str>, fencing: bool, write: impl Fn()) -> ExitCode {
     if let Err(problem) = commands::remote_cib::refuse() {
         eprintln!("crm_mon: Connection to cluster failed: {problem}");
         return ExitCode::from(problem.code);
@@ -130,18 +130,18 @@ fn operation(it: &Operation<'_>) -> Option<Told> {
     })
 }
 
-fn tell(program: &str, recipient: &str, told: &Told) {
-    let run = Command::new(program)
-        .env("CRM_notify_recipient", recipient)
+fn tell(program: &str, recipient: Option<&str>, told: &Told) {
+    let mut command = Command::new(program);
+    command
+        .envs(recipient.map(|it| ("CRM_notify_recipient", it)))
         .env("CRM_notify_node", &told.node)
         .env("CRM_notify_rsc", &told.resource)
         .env("CRM_notify_task", &told.task)
         .env("CRM_notify_desc", &told.description)
         .env("CRM_notify_rc", &told.rc)
         .env("CRM_notify_target_rc", &told.target_rc)
-        .env("CRM_notify_status", &told.status)
-        .status();
-    if let Err(error) = run {
+        .env("CRM_notify_status", &told.status);
+    if let Err(error) = commands::files::with_agents_umask(|| command.status()) {
         eprintln!("crm_mon: cannot run {program}: {error}");
     }
 }

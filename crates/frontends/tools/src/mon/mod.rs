@@ -170,7 +170,7 @@ impl<'g> Monitor<'g> {
             return simple::run();
         }
         if let Some(program) = self.given.value("external-agent").filter(|_| !self.given.has("one-shot")) {
-            let recipient = self.given.value("external-recipient").unwrap_or_default();
+            let recipient = self.given.value("external-recipient");
             return agent::watch(program, recipient, self.given.has("watch-fencing"), || self.write_file());
         }
         if self.format == Format::Console {

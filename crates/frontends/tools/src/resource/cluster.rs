@@ -166,7 +166,9 @@ pub fn restart(call: &mut Call<'_>, out: &mut Output) -> Result<u8, Problem> {
         call.session.edit("crm_resource", |configuration| Ok::<_, Problem>(stop.begin(configuration)))?;
     out.info(format!("Waiting for 1 resources to stop:\n * {asked}"));
     out.flush();
+    let mut interrupted = Vec::new();
     let stopped = wait_for(&mut call.session, limit, |outlook| {
+        interrupted = outlook.stopped_since(&call.outlook, node.as_deref());
         let on = outlook.active_on(asked);
         node.as_ref().map_or(on.is_empty(), |node| !on.contains(node))
     });
@@ -183,17 +185,36 @@ pub fn restart(call: &mut Call<'_>, out: &mut Output) -> Result<u8, Problem> {
     out.info(format!("Waiting for 1 resources to start again:\n * {asked}"));
     out.flush();
     let wanted = active.len();
+    let mut remaining = Vec::new();
     let started = wait_for(&mut call.session, limit, |outlook| {
+        remaining = outlook.stopped_since(&call.outlook, node.as_deref());
+        // without a failure they may yet follow, as when an agent sets its promotion score later
+        let has_failed = has_new_outage(&call.outlook, outlook);
+        remaining.retain(|id| has_failed && interrupted.contains(id));
         let on = outlook.active_on(asked);
-        node.as_ref().map_or(on.len() >= wanted, |node| on.contains(node)) && outlook.unsettled().is_empty()
+        node.as_ref().map_or(on.len() >= wanted, |node| on.contains(node))
+            && remaining.is_empty()
+            && outlook.unsettled().is_empty()
     })?;
     if started {
         return Ok(0);
     }
+    if remaining.is_empty() {
+        remaining.push(asked.to_owned());
+    }
+    let (count, list) = (remaining.len(), remaining.join("\n * "));
     Err(Problem::new(
         TIMED_OUT,
-        format!("Could not complete restart of {asked}, 1 resources remaining\n * {asked}"),
+        format!("Could not complete restart of {asked}, {count} resources remaining\n * {list}"),
     ))
+}
+
+/// Whether a resource has failed since `before`, and is active nowhere.
+fn has_new_outage(before: &Outlook, now: &Outlook) -> bool {
+    now.fail_counts.iter().any(|it| {
+        let old = before.fail_counts.iter().find(|old| old.resource == it.resource && old.node == it.node);
+        it.count > old.map_or(0, |old| old.count) && now.active_on(cib::base_name(&it.resource)).is_empty()
+    })
 }
 
 /// A managed group or clone may have an active member that the cluster will not stop.
@@ -212,7 +233,7 @@ fn has_unmanaged_part(call: &Call<'_>, id: &str) -> bool {
 fn wait_for(
     session: &mut Session,
     limit: Duration,
-    done: impl Fn(&Outlook) -> bool,
+    mut done: impl FnMut(&Outlook) -> bool,
 ) -> Result<bool, Problem> {
     let begun = Instant::now();
     loop {
