@@ -29,6 +29,15 @@ impl Systemd {
         }
     }
 
+    /// False while the unit starts or stops, and if systemd does not answer in time. Unlike a monitor, it changes nothing.
+    pub async fn is_inactive(&self, name: &str, limit: std::time::Duration) -> bool {
+        let ask = async {
+            let bus = self.bus().await?;
+            bus.unit_text(&bus.load(name).await?, "ActiveState").await
+        };
+        matches!(tokio::time::timeout(limit, ask).await, Ok(Ok(state)) if state == "inactive" || state == "failed")
+    }
+
     /// The cluster has found the unit active here, or has found that it needs no stop. An administrator's permit stays.
     pub async fn adopt(&self, kind: &str, is_active: bool) {
         let guards = &self.0.guards;

@@ -3,7 +3,7 @@
 mod calls;
 mod child;
 mod record;
-mod strays;
+pub(crate) mod strays;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -7,7 +7,8 @@ use platform::{drop_in, unit};
 
 use super::{Record, on_disk};
 
-pub(super) fn issue(id: &str) -> HostIssue {
+/// Other hosts look for its text in the report, also those of other releases.
+pub(crate) fn issue(id: &str) -> HostIssue {
     let text = format!("{id} is running, but the cluster has not started it");
     let fix = format!("check the data, stop it by hand, and run 'systole verify {id}'");
     HostIssue::new("running", "", Impact::Outage, text, fix)

@@ -21,6 +21,8 @@ pub(super) struct Keeper {
     /// Whether systemd has yet to reload. It is locked during an update, so a disk that hangs holds only one thread.
     needs_reload: Arc<tokio::sync::Mutex<bool>>,
     found: Mutex<Found>,
+    /// The guarded resources that may run on several hosts.
+    cloned: Mutex<BTreeSet<String>>,
 }
 
 #[derive(Default, PartialEq)]
@@ -36,6 +38,12 @@ impl Keeper {
     pub async fn update(&self, configuration: &Configuration, journal: &Journal, changed: &Notify) -> bool {
         let (guarded, others): (Vec<_>, Vec<_>) =
             UnitSettings::all(configuration).into_iter().partition(UnitSettings::is_guarded);
+        let is_cloned = |id: &String| {
+            configuration
+                .resource(id)
+                .is_some_and(|it| change::clones::clone_around(configuration, it).is_some())
+        };
+        *lock(&self.cloned) = guarded.iter().map(|it| it.resource.clone()).filter(is_cloned).collect();
         // an init script calls systemctl, and would get no permit
         let agents = configuration.resources().into_iter().map(|it| configuration.agent(it));
         let scripts = agents.filter(|it| matches!(&*it.class, "lsb" | "service")).map(|it| it.kind);
@@ -57,6 +65,13 @@ impl Keeper {
         !needs_reload && found.left.is_empty() && found.wanted.iter().all(|it| it.1.is_ok())
     }
 
+    /// The guarded resources that must run only once, each with its unit.
+    pub fn single_units(&self) -> Vec<(String, String)> {
+        let (found, cloned) = (lock(&self.found), lock(&self.cloned));
+        let single = found.wanted.iter().filter(|(id, _)| !cloned.contains(id));
+        single.filter_map(|(id, unit)| Some((id.clone(), unit.clone().ok()?))).collect()
+    }
+
     pub fn add_to(&self, report: &mut HostChecks) {
         let found = lock(&self.found);
         report.issues.extend(found.left.iter().cloned());
@@ -64,7 +79,7 @@ impl Keeper {
         for (id, unit) in &found.wanted {
             let (text, fix) = match unit {
                 Ok(unit) if Guards::system().is_lifted(unit) => (
-                    format!("the guard of {unit} is lifted"),
+                    lifted(unit),
                     format!("run 'systole service unguard --restore {}'", api::shell_word(unit)),
                 ),
                 Ok(_) => continue,
@@ -78,6 +93,11 @@ impl Keeper {
             }
         }
     }
+}
+
+/// Other hosts look for this text in the report, also those of other releases.
+pub(super) fn lifted(unit: &str) -> String {
+    format!("the guard of {unit} is lifted")
 }
 
 fn reconcile(guarded: &[UnitSettings], unguarded: &[String], needs_reload: &mut bool) -> Found {

@@ -4,6 +4,7 @@ mod client;
 mod guards;
 mod http;
 mod last_copy;
+mod moved;
 mod operations;
 mod state;
 mod tls;
@@ -18,7 +19,7 @@ use change::Configuration;
 use change::unit_settings::UnitSettings;
 use cluster::checks::{Due, Order};
 use cluster::{CibQuery, Client, Reply, Request};
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, RwLock, watch};
 use tokio::time::timeout;
 
 use crate::agent_runs::lock;
@@ -43,6 +44,8 @@ pub(crate) struct Units {
     settings: Mutex<Vec<UnitSettings>>,
     states: States,
     guards: guards::Keeper,
+    /// Each start holds it for reading: its unit has a permit before it is active.
+    starts: RwLock<()>,
     trials: Mutex<Vec<CheckTrial>>,
     /// There may be news for the host's report.
     pub changed: Notify,
@@ -80,6 +83,7 @@ impl Units {
             settings: Mutex::default(),
             states: States::open(directory),
             guards: guards::Keeper::default(),
+            starts: RwLock::default(),
             trials: Mutex::default(),
             changed: Notify::new(),
         }
@@ -89,7 +93,7 @@ impl Units {
     pub async fn serve(self: Arc<Self>, context: Context, mut dues: watch::Receiver<Option<Due>>) {
         let Some(due) = dues.wait_for(Option::is_some).await.ok().and_then(|it| it.clone()) else { return };
         let cluster = self.cluster.get_or_init(|| Arc::new(Cluster { context, node: due.node.to_string() }));
-        tokio::join!(self.follow(cluster, dues), self.keep_last_copies(cluster));
+        tokio::join!(self.follow(cluster, dues), self.keep_last_copies(cluster), self.revoke_moved(cluster));
     }
 
     async fn follow(&self, cluster: &Cluster, mut dues: watch::Receiver<Option<Due>>) {

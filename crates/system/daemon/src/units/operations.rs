@@ -48,7 +48,9 @@ impl Units {
             (Class::Systemd, "stop") => self.stop(run, operation).await,
             (Class::Systemd, "start") => {
                 self.forget(run);
+                let starting = self.starts.read().await;
                 let outcome = operation.await;
+                drop(starting);
                 if !is_ok(&outcome) {
                     return outcome;
                 }
