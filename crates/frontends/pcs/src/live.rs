@@ -333,13 +333,16 @@ pub fn confirm_fenced(session: &mut Session, options: &Options, node: &str) -> R
     options.confirm(&format!(
         "If node '{node}' is not powered off or it does have access to shared resources, data corruption and/or cluster failure may occur"
     ))?;
-    session
-        .client()?
-        .operate(&api::Operation::ConfirmFenced { node: node.to_owned() })
-        .map_err(Problem::from)?;
+    send_confirmation(session, node)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Tells the cluster that the node is off, without a question.
+pub fn send_confirmation(session: &mut Session, node: &str) -> std::result::Result<(), Problem> {
+    session.client()?.operate(&api::Operation::ConfirmFenced { node: node.to_owned() })?;
     println!("Node: {node} confirmed fenced");
     eprintln!("Keep {node} off while any other node is missing and not fenced.");
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 #[cfg(test)]

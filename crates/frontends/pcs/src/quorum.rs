@@ -2,11 +2,17 @@
 //! host.
 
 use std::process::{Command, ExitCode, Output};
+use std::time::Duration;
 
 use change::corosync::Section;
+use commands::watch::Watch;
+use commands::{Problem, Session};
 
 use super::hosts::corosync_conf as corosync;
 use super::words::{Options, Result};
+
+/// How long `unblock` waits for a daemon that is still joining.
+const JOINING: Duration = Duration::from_secs(30);
 
 pub fn status() -> Result<String> {
     asked("get quorum status", &["corosync-quorumtool", "-p"])
@@ -80,7 +86,30 @@ pub fn expect(votes: &str) -> Result<()> {
     }
 }
 
-/// Ends the waiting for all nodes.
+/// The nodes whose hosts are outside the membership. One that runs only Corosync is inside.
+fn missing_nodes() -> std::result::Result<Vec<String>, Problem> {
+    let mut session = Session::open(None)?;
+    // fails at once without a daemon
+    let mut status = session.client()?.status()?;
+    // before its join, a daemon may not know the members
+    Watch { session: &mut session, timeout: JOINING, say: &|_| {}, guard: &|_| Ok(()) }.poll(|session| {
+        status = session.client()?.status()?;
+        Ok((!matches!(&*status.state, "member" | "dc")).then(|| "this node to join".to_owned()))
+    })?;
+    Ok(status.members.into_iter().filter(|it| !it.member && !it.online).map(|it| it.name).collect())
+}
+
+/// The node may have come back while the question was open.
+fn confirm_if_missing(node: &String) -> std::result::Result<(), Problem> {
+    if missing_nodes()?.contains(node) {
+        crate::live::send_confirmation(&mut Session::open(None)?, node)
+    } else {
+        eprintln!("Warning: {node} has joined meanwhile, and is not confirmed");
+        Ok(())
+    }
+}
+
+/// Confirms that the missing nodes are off, and ends the waiting for them.
 pub fn unblock(options: &Options) -> Result<()> {
     let waits = corosync(&["corosync-cmapctl", "-g", "runtime.votequorum.wait_for_all_status"])?;
     if !waits.status.success() {
@@ -89,10 +118,28 @@ pub fn unblock(options: &Options) -> Result<()> {
     if !String::from_utf8_lossy(&waits.stdout).trim_end().ends_with("= 1") {
         return Err("cluster is not waiting for nodes to establish quorum".into());
     }
-    options.confirm(
-        "If nodes that are not there are not powered off or they do have access to shared resources, data corruption and/or cluster failure may occur",
-    )?;
+    let missing = missing_nodes().unwrap_or_else(|problem| {
+        eprintln!(
+            "Warning: the missing nodes cannot be confirmed: {problem}\nOnce the cluster runs here, use 'pcs stonith confirm NODE'."
+        );
+        Vec::new()
+    });
+    let nodes = match missing.is_empty() {
+        true => "nodes that are not there".to_owned(),
+        false => format!("node(s) '{}'", missing.join("', '")),
+    };
+    options.confirm(&format!(
+        "If {nodes} are not powered off or they do have access to shared resources, data corruption and/or cluster failure may occur"
+    ))?;
     host::guard::check("unblock quorum")?;
+    for node in &missing {
+        // without its confirmation, the node is fenced
+        if let Err(problem) = confirm_if_missing(node) {
+            eprintln!(
+                "Warning: {node} is not confirmed: {problem}\nIf its fencing fails, use 'pcs stonith confirm {node}'."
+            );
+        }
+    }
     let set = corosync(&["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"])?;
     if !set.status.success() {
         return Err("unable to cancel waiting for nodes".into());

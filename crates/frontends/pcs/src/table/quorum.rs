@@ -86,7 +86,7 @@ const COMMANDS: &[Command] = &[
         .with_options("--force --yes")
         .with_help(&[help(
             "unblock [--force]",
-            "Stops waiting for nodes that were never seen. Make sure first that they are powered off.",
+            "Confirms the missing nodes as fenced, and stops waiting for them. Make sure first that they are powered off.",
             "pcs quorum unblock",
         )]),
     command("update", 1..=ANY, ChangesHostByPlan, |pcs, args| {
