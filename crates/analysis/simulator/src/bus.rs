@@ -54,6 +54,8 @@ pub struct Bus {
     /// Each of two hosts has quorum alone once it has seen the other one.
     pub two_node: bool,
     pub voting: Voting,
+    /// The partition that the quorum device has chosen.
+    voted_for: Option<u32>,
     /// Hosts without any network: they reach no quorum device, fence device or remote host.
     pub isolated: BTreeSet<NodeId>,
     /// Longest time a message takes, in milliseconds.
@@ -86,6 +88,7 @@ impl Bus {
             still: BTreeMap::new(),
             two_node: false,
             voting: Voting::default(),
+            voted_for: None,
             isolated: BTreeSet::new(),
             delay: 3,
             said: 0,
@@ -295,6 +298,7 @@ impl Bus {
                 member.inbox.push_back(((now + 1).max(after), Delivery::View(view.clone())));
             }
         }
+        self.follow_device(now);
         // nobody may be left of one
         let members = &self.members;
         self.still.retain(|component, _| members.values().any(|member| member.component == *component));

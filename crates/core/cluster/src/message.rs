@@ -395,6 +395,12 @@ pub struct Survivor {
     pub boot: Option<String>,
     /// It stays in the view for a moment, in case the device acts late, and says the same again before it ends.
     pub lingers: bool,
+    /// It has stayed for all of that time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_outlasted: bool,
+    /// It has a watchdog, so its end does not clear the device.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub resets_itself: bool,
 }
 
 impl Body {

@@ -42,7 +42,7 @@ pub struct Levels {
 
 impl Levels {
     /// Those of this release.
-    pub const OWN: Levels = Levels { oldest: 1, newest: 5 };
+    pub const OWN: Levels = Levels { oldest: 1, newest: 6 };
 }
 
 /// What members do differently from some level on. Level 1 is that of 0.1.0 (b948fccf).
@@ -114,6 +114,17 @@ pub enum Feature {
     /// Hellos have what a restarted daemon's predecessor knew of remote nodes and shutdown locks, and a new connection keeps a
     /// failure with `on-fail=block`.
     LastingRemoteStates,
+
+    /// An additional probe that fails leaves the host its proof.
+    FailedProbeKeepsProof,
+    /// A confirmation outlasts join rounds without a majority of witnesses.
+    ConfirmationsWithoutQuorum,
+    /// A fence device is skipped only if it is proven not to work; a suspected one is tried last.
+    SuspectedDevices,
+    /// A node that has disarmed its watchdog holds up only what ran there.
+    DisarmedNodeIsDown,
+    /// [`crate::WaitKind::BlockedStop`].
+    BlockedStops,
 }
 
 impl Feature {
@@ -153,6 +164,12 @@ impl Feature {
             | FalseFencingIsNoProof
             | RememberedEnds
             | LastingRemoteStates => 5,
+            // 0.6.0
+            FailedProbeKeepsProof
+            | ConfirmationsWithoutQuorum
+            | SuspectedDevices
+            | DisarmedNodeIsDown
+            | BlockedStops => 6,
         };
         level >= first
     }

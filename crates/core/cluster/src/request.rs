@@ -444,6 +444,9 @@ pub struct NodeStatus {
     pub problems: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problem_subjects: Vec<ProblemSubject>,
+    /// Each node and resource whose additional probe has failed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unprobed: Vec<(crate::NodeName, String)>,
     /// Operations that the interlock refuses.
     #[serde(default)]
     pub refusals: Vec<crate::Unproven>,

@@ -50,6 +50,8 @@ pub enum WaitKind {
     UnmanagedNode,
     /// Neither a probe nor a stop has proved the resource absent.
     ProofFailed,
+    /// A recovery needs the stop of a resource that is unmanaged or blocked.
+    BlockedStop,
     /// An agent's attribute aborts one transition after another.
     AgentLoop,
     /// A move would undo the last one.
@@ -92,6 +94,8 @@ pub enum Remedy {
     },
     /// End the maintenance of a node, or have its connection managed.
     Manage(NodeName),
+    /// End whatever keeps the cluster from stopping this resource.
+    ManageResource(String),
     Fence(NodeName),
     /// Repair the agent of one of these resources, and leave them alone until then.
     EndLoop {
@@ -165,6 +169,7 @@ impl Remedy {
             Remedy::Release(resource) => format!("pcs resource cleanup {resource}"),
             Remedy::RepairAgent { resource, node } => format!("pcs resource refresh {resource} node={node}"),
             Remedy::EndLoop { resources, .. } => format!("pcs resource unmanage {}", resources.join(" ")),
+            Remedy::ManageResource(resource) => format!("systole why {resource}"),
             Remedy::Manage(node) => format!("systole why {node}"),
             Remedy::Stickiness(resource) => {
                 format!("pcs resource meta {resource} resource-stickiness=INFINITY")
@@ -207,6 +212,9 @@ impl fmt::Display for Remedy {
                     f,
                     "end the maintenance of {node}, and have its connection managed ('{command}' shows the setting)"
                 )
+            }
+            Remedy::ManageResource(resource) => {
+                write!(f, "let the cluster manage {resource} again ('{command}' shows the setting)")
             }
             Remedy::Fence(node) => write!(f, "fence {node}, which stops all its services ('{command}')"),
             Remedy::Stickiness(resource) => write!(f, "keep {resource} where it is for good ('{command}')"),

@@ -1,7 +1,8 @@
 //! K10: the ends of cluster nodes that a daemon remembers, whether or not it is trusted.
 //!
 //! A closed node starts nothing before it has been in a round with quorum. Such a round raises the stored number of each of its
-//! members. So the end still holds if a majority has the numbers that were known with it.
+//! members. So the end still holds if a majority has the numbers that were known with it. A confirmation needs no majority:
+//! the administrator keeps that host off.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,10 +41,12 @@ impl Ends {
         self.0.is_empty()
     }
 
-    /// Takes over what the table of the member `own` says at the end of a round.
-    pub fn remember(&mut self, table: &Table, own: u32) {
+    /// Takes over what the table of the member `own` says at the end of a round. `number`: see [`crate::Gate::end_round`].
+    pub fn remember(&mut self, table: &Table, own: u32, number: u64) {
         let nodes = || table.hosts.iter().filter(|(host, _)| !host.is_remote());
-        for (host, record) in nodes().filter(|(host, _)| **host != Host::Node(own)) {
+        for (host, record) in
+            nodes().filter(|(host, it)| **host != Host::Node(own) && (number > 0 || it.is_confirmed))
+        {
             let is_closed = record.standing == Standing::Closed && table.sources().all(|it| it.0 != host);
             let mut fencings = table.fencings.clone();
             fencings.retain(|_, it| it.owner == own && it.target == *host);
@@ -59,6 +62,13 @@ impl Ends {
                 self.0.remove(host);
             }
         }
+        if number > 0 {
+            self.note_number(own, number);
+        }
+    }
+
+    pub fn record_mut(&mut self, host: &Host) -> Option<&mut Record> {
+        self.0.get_mut(host)?.record.as_mut()
     }
 
     /// A member has this number, and has been in no other round since it joined.
@@ -105,8 +115,9 @@ impl Ends {
                     continue;
                 }
                 let witnesses = end.witnesses_among(host, summaries);
+                let is_confirmed = end.record.as_ref().is_some_and(|it| it.is_confirmed);
                 // with two nodes, no third one can have the holder closed, so the other would have to fence it first
-                if witnesses.len() * 2 > nodes || nodes == 2 && witnesses.contains(holder) {
+                if is_confirmed || witnesses.len() * 2 > nodes || nodes == 2 && witnesses.contains(holder) {
                     let all = recalled.entry(host.clone()).or_default();
                     all.fencings.extend(end.fencings.clone());
                     match (&mut all.record, &end.record) {
@@ -136,7 +147,8 @@ impl End {
     fn is_refuted(&self, ended: &Host, summaries: &BTreeMap<u32, &Summary>) -> bool {
         let Some(record) = &self.record else { return false };
         summaries.values().filter_map(|it| it.table.hosts.get(ended)).any(|other| match other.standing {
-            Standing::Open => other.boot != record.boot,
+            // a confirmation needs no boot id: see `Summary::doubt_confirmation`
+            Standing::Open => other.boot != record.boot && !record.is_confirmed,
             _ => other.claimed().any(|it| record.get(it) == Presence::ABSENT),
         })
     }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::ends::Ends;
-use crate::record::{Presence, Record, Standing, State};
+use crate::record::{Presence, Record, Revoked, Standing, State};
 use crate::table::{Fencing, Table};
 use crate::{Action, Closed, Gap, Host, Order, Outcome, Policy, Role, Waiver};
 pub use round::{Inventory, Summary};
@@ -157,7 +157,8 @@ impl Gate {
         }
     }
 
-    /// K12: the order restarts the resource where it ran before a maintenance, and this host cannot be probed since.
+    /// The order restarts the resource where it ran before a maintenance, and this host is out of reach since. Without
+    /// [`Gate::keep_proof`], as below protocol level 6, a failed probe counts too.
     fn is_restart_despite(&self, order: &Order<'_>, host: &Host, policy: &impl Policy) -> bool {
         let role = order.action.claims().filter(|_| matches!(order.action, Action::Start | Action::Promote));
         let revoked = self.table.hosts.get(host).and_then(|it| it.revoked.get(order.resource));
@@ -232,6 +233,26 @@ impl Gate {
         self.table.result(id, resource, host, outcome);
     }
 
+    /// K12, after [`Gate::finished`]: an additional probe that has failed takes no proof away.
+    pub fn keep_proof(&mut self, resource: &str, host: &Host) {
+        self.table.hosts.get_mut(host).into_iter().for_each(|it| it.keep_proof(resource));
+    }
+
+    /// K12, after a join round: the last daemon of this host had a proof, so the next probe is an additional one.
+    pub fn inherit_proof(&mut self, resource: &str, host: &Host, policy: &impl Policy) {
+        let may_arrive = self.table.may_arrive(resource, host, policy);
+        let record = self.table.record(host);
+        if record.get(resource) == Presence::UNKNOWN && !may_arrive {
+            let revoked = Revoked { role: Role::Active, homes: Vec::new(), has_failed: false };
+            record.revoked.insert(resource.to_owned(), revoked);
+        }
+    }
+
+    /// The hosts and resources whose proofs were kept although a probe has failed.
+    pub fn unprobed(&self) -> impl Iterator<Item = (&Host, &str)> {
+        self.table.hosts.iter().flat_map(|(host, it)| it.unprobed.iter().map(move |it| (host, it.as_str())))
+    }
+
     /// K4: a fencing is ordered, and no device has acted for it yet.
     pub(crate) fn fencing_ordered(&mut self, id: &str, owner: u32, target: &Host, policy: &impl Policy) {
         if self.can_prove(owner, target, policy) {
@@ -261,6 +282,12 @@ impl Gate {
     /// To be called before [`Gate::fencing_finished`] if it is an administrator's word that the host is off and stays off.
     pub fn note_confirmation(&mut self, id: &str) {
         self.fencings_with_id(id).for_each(|it| it.stays_off = true);
+    }
+
+    /// K10, after [`Gate::fencing_finished`] for a confirmation: the end of this node needs no witnesses.
+    pub fn keep_confirmation(&mut self, host: &Host) {
+        let closed = self.table.hosts.get_mut(host).filter(|it| it.standing == Standing::Closed);
+        closed.into_iter().for_each(|it| it.is_confirmed = !host.is_remote());
     }
 
     /// To be called before [`Gate::fencing_finished`] if the fencing has left the host running.

@@ -98,7 +98,7 @@ pub(crate) struct Pending {
     pub before: Option<Presence>,
 }
 
-/// K12: a proof that is missing only because of a maintenance.
+/// K12: a proof that is missing only because of a maintenance, or of a restart of the host's daemon.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Revoked {
     /// The lowest role whose proof was revoked.
@@ -138,6 +138,12 @@ pub(crate) struct Record {
     /// By resource.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub revoked: BTreeMap<String, Revoked>,
+    /// K12: the resources that have kept their proofs although their last probes failed. It only serves a warning.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unprobed: BTreeSet<String>,
+    /// K10: an administrator has confirmed its end, and no member has seen it since.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_confirmed: bool,
 }
 
 pub(crate) fn is_zero(number: &u64) -> bool {
@@ -158,6 +164,8 @@ impl Record {
             has_left: false,
             number: 0,
             revoked: BTreeMap::new(),
+            unprobed: BTreeSet::new(),
+            is_confirmed: false,
         }
     }
 
@@ -197,6 +205,19 @@ impl Record {
         }
     }
 
+    /// K12: the revoked proof holds again if a probe has failed since.
+    pub fn keep_proof(&mut self, resource: &str) {
+        let Some(role) = self.revoked.get(resource).filter(|it| it.has_failed).map(|it| it.role) else {
+            return;
+        };
+        if self.get(resource).of(role) == State::Unknown {
+            self.update(resource, |it| {
+                if role == Role::Active { Presence::ABSENT } else { Presence(it.0, State::Absent) }
+            });
+            self.unprobed.insert(resource.to_owned());
+        }
+    }
+
     pub fn lose_proof(&mut self, resource: &str) {
         self.update(resource, Presence::without_proofs);
         self.revoked.remove(resource);
@@ -204,6 +225,7 @@ impl Record {
 
     /// Drops the entry of a deleted resource, unless that may still run.
     pub fn forget(&mut self, resource: &str) {
+        self.unprobed.remove(resource);
         if self.get(resource) == Presence::ABSENT {
             self.listed.remove(resource);
         }
@@ -249,6 +271,7 @@ impl Record {
         self.standing = self.standing.max(other.standing);
         self.boot.take_if(|boot| Some(&*boot) != other.boot.as_ref());
         self.is_off &= other.is_off;
+        self.is_confirmed &= other.is_confirmed;
         self.is_cut_off |= other.is_cut_off;
         self.has_left |= other.has_left;
         self.number = self.number.max(other.number);

@@ -179,6 +179,9 @@ impl Table {
         if pending.action == Action::Probe && matches!(outcome, Outcome::Failed | Outcome::NoAnswer) {
             record.revoked.get_mut(resource).into_iter().for_each(|it| it.has_failed = true);
         }
+        if matches!(outcome, Outcome::Succeeded | Outcome::Found(_) | Outcome::NotInstalled) {
+            record.unprobed.remove(resource);
+        }
         match outcome {
             Outcome::NoAnswer => {}
             Outcome::NotRun => record.update(resource, |presence| pending.before.unwrap_or(presence)),
@@ -219,6 +222,7 @@ impl Table {
         let record = self.record(target);
         record.standing = Standing::Closed;
         (record.is_cut_off, record.has_left) = (*keeps_running, false);
+        record.unprobed.clear();
         record.is_off = *stays_off && !may_arrive.is_empty();
         record.clear_except(may_arrive.iter().map(String::as_str));
         record.pending.retain(|resource, _| may_arrive.contains(resource));

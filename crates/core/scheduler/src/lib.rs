@@ -91,6 +91,33 @@ impl Plan<'_> {
             .filter_map(|id| self.named(id).map(|(_, name, node)| (name, node)))
     }
 
+    /// The failed resources that cannot be stopped for their recovery, each with the unmanaged or blocked resource that would
+    /// have to stop first.
+    pub fn blocked_recoveries(&self) -> impl Iterator<Item = (&model::Resource, &model::Resource)> {
+        let model = &self.model;
+        let failed = model.resources.values().filter(|it| it.is_primitive() && it.failed && it.managed);
+        failed.filter_map(move |failed| {
+            let is_stuck =
+                |id: &model::ActionId| !model.actions[*id].runnable && !model.actions[*id].optional;
+            let mut open = Vec::from_iter(failed.actions.iter().copied().filter(is_stuck));
+            let mut seen = BTreeSet::new();
+            while let Some(id) = open.pop() {
+                for input in model.actions[id].inputs.iter().map(|it| it.action).filter(|it| seen.insert(*it))
+                {
+                    let action = &model.actions[input];
+                    let owner = action.resource.map(|it| &model.resources[it]);
+                    let is_held =
+                        |it: &&model::Resource| it.is_primitive() && !it.managed && !it.active_on.is_empty();
+                    match owner.filter(is_held) {
+                        Some(held) if action.task == model::Task::Stop => return Some((failed, held)),
+                        _ => open.extend((!action.runnable).then_some(input)),
+                    }
+                }
+            }
+            None
+        })
+    }
+
     fn named(&self, action: model::ActionId) -> Option<(&model::Task, &str, &str)> {
         let (model, it) = (&self.model, &self.model.actions[action]);
         Some((&it.task, model.resources[it.resource?].printable_id(), &model.nodes[it.node?].name))

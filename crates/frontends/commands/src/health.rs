@@ -81,7 +81,7 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
         facts.devices.insert(node.node, node.ways.into_iter().flat_map(|it| it.devices).collect());
     }
     let untested = configuration.node_names().into_iter().filter_map(|node| {
-        let failed = (!devices.distrusted(&node).is_empty()).then_some(Unproven::Failed);
+        let failed = (!devices.suspected(&node).is_empty()).then_some(Unproven::Failed);
         failed.or_else(|| record::proven(configuration, &devices, &node, history).err()).map(|it| (node, it))
     });
     Facts { untested: untested.collect(), ..facts }
@@ -160,6 +160,7 @@ fn of_daemon(status: &api::Status) -> Facts {
             .filter_map(|it| Some((it.target.clone(), view::plain::plain(it.cause.as_ref()?).into_owned())))
             .collect(),
         loops: loops(status),
+        unprobed: status.unprobed.clone(),
         complaints: problems
             .map(|text| Complaint {
                 node: status.node.clone(),

@@ -178,6 +178,7 @@ fn after_a_false_fencing_the_status_names_the_service_and_the_remedy() {
     let directory = tempfile::tempdir().unwrap();
     let cluster = with_service_on_node3(directory.path());
     fs::write(directory.path().join("agents/sbin/lying"), "").unwrap();
+    cluster.run("crm_attribute --name stonith-timeout --update 10s");
     cluster.run("pcs stonith fence node3");
     wait("the wait for an administrator", || cluster.run("status").contains("-> bring node3 back"));
     let status = cluster.run("status");

@@ -301,6 +301,9 @@ pub struct Status {
     /// What the problems of resources are about. Absent before 0.5.0.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problem_subjects: Vec<ProblemSubject>,
+    /// By node: the resources whose probe after a maintenance or a restart has failed. Absent before 0.6.0.
+    #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub unprobed: std::collections::BTreeMap<String, Vec<String>>,
     /// Operations that the interlock refuses until it has a proof. They are among the problems too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refusals: Vec<InterlockRefusal>,

@@ -7,6 +7,9 @@ use crate::value::parse_interval;
 /// The permanent attribute that lists the devices which must not be used to fence its node (rule 4.58.5).
 pub const DISTRUSTED: &str = "fence-distrusted";
 
+/// The same for devices that may only have been late.
+pub const SUSPECTED: &str = "fence-suspected";
+
 /// The permanent attribute of a node that has left with running resources, and has disarmed its watchdog (rule 4.59.11).
 pub const WATCHDOG_DISARMED: &str = "watchdog-disarmed";
 

@@ -51,8 +51,8 @@ impl<'a> Item<'a> {
     /// Whether it says that a fence device or a watchdog does not work. An older copy must not drop that, but a test or the
     /// node's return clears it.
     pub fn is_distrust(self) -> bool {
-        use crate::fencing::{DISTRUSTED, WATCHDOG_DISARMED};
-        self.kind == "node" && matches!(self.setting, Some(DISTRUSTED | WATCHDOG_DISARMED))
+        use crate::fencing::{DISTRUSTED, SUSPECTED, WATCHDOG_DISARMED};
+        self.kind == "node" && matches!(self.setting, Some(DISTRUSTED | SUSPECTED | WATCHDOG_DISARMED))
     }
 
     /// The row of the table of well-known names that covers this item.

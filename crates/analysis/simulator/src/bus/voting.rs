@@ -39,14 +39,30 @@ impl Bus {
     }
 
     fn is_chosen(&self, hosts: &[NodeId]) -> bool {
+        self.chosen_part().is_some_and(|part| hosts.iter().any(|id| self.part(*id) == part))
+    }
+
+    /// After a change of the membership. The device's vote can leave or reach a partition whose hosts have stayed the same.
+    pub(super) fn follow_device(&mut self, now: u64) {
+        let chosen = self.voting.device.as_ref().and_then(|_| self.chosen_part());
+        if std::mem::replace(&mut self.voted_for, chosen) != chosen {
+            self.recount(now);
+        }
+    }
+
+    pub(crate) fn set_quorum_device(&mut self, works: bool, now: u64) {
+        self.voting.device.iter_mut().for_each(|device| device.works = works);
+        self.recount(now);
+    }
+
+    fn chosen_part(&self) -> Option<u32> {
         let mut ranks: BTreeMap<u32, (usize, bool)> = BTreeMap::new();
         for id in self.members.keys().chain(&self.unmanned).filter(|id| !self.isolated.contains(id)) {
             let (size, breaks_tie) = ranks.entry(self.part(*id)).or_default();
             *size += 1;
             *breaks_tie |= self.voting.tie_breaker == Some(*id);
         }
-        let best = ranks.into_iter().max_by_key(|(_, rank)| *rank);
-        best.is_some_and(|(part, _)| hosts.iter().any(|id| self.part(*id) == part))
+        ranks.into_iter().max_by_key(|(_, rank)| *rank).map(|(part, _)| part)
     }
 
     /// Reports quorum again after a change of [`Bus::voting`].

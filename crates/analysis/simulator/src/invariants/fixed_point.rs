@@ -41,11 +41,6 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     {
         return Ok(());
     }
-    let excused = super::inherited::excused(&super::plan(world, &node.cib()).model);
-    let mut real = planned.graph.actions().filter(|it| !it.is_pseudo());
-    if real.all(|it| it.primitive.as_ref().is_some_and(|it| excused.contains(cib::base_name(&it.id)))) {
-        return Ok(());
-    }
     Err(format!("the cluster is idle, and the scheduler wants: {}", planned.summary().join(", ")))
 }
 

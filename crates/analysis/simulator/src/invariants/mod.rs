@@ -10,7 +10,6 @@ pub mod copies;
 pub mod exclusive;
 mod fencing;
 mod fixed_point;
-pub(crate) mod inherited;
 mod order;
 mod overlap;
 mod placement;

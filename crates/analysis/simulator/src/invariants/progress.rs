@@ -1,20 +1,21 @@
-//! With the faults still in place, a service that can run does run, unless a wait names a real cause.
+//! With the faults still in place, a service that can run does run, unless a wait is needed: the service really runs on the
+//! named host, or a device has really failed.
 //!
 //! The scheduler says what can run; it is compared with Pacemaker's elsewhere. The hosts say what does.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cib::fencing::DISTRUSTED;
+use cib::fencing::{DISTRUSTED, SUSPECTED};
 use cib::value::Role;
 use cib::{Cib, base_name};
-use cluster::{ExecutionStatus, FenceState, Node, Wait, WaitKind};
+use cluster::{ExecutionStatus, FenceRecord, FenceState, Node, Wait, WaitKind};
 use scheduler::Plan;
 use scheduler::model::{Model, Resource};
 use transition::{Action, Work};
 
 use super::copies::{is_service, pairs, primitives};
 use super::recovery::{is_monitored, real_copies};
-use super::{inherited, is_held, plan};
+use super::{is_held, plan};
 use crate::world::World;
 
 /// How each violation of this invariant begins.
@@ -75,7 +76,7 @@ pub fn overdue(world: &World) -> BTreeSet<String> {
             let begun = operations(&plan, id, begin).filter(|it| !hindered.contains(&it.id)).count();
             let kept = if is_watched { kept(world, &plan, id, is_promotion) } else { 0 };
             let (real, wanted) = (real_copies(world, id, is_promotion).count(), kept + begun);
-            if real < wanted && !inherited::excused(&plan.model).contains(id) {
+            if real < wanted {
                 found.insert(format!("a service {problem}: {id}"));
             }
         }
@@ -126,26 +127,36 @@ fn kept(world: &World, plan: &Plan<'_>, id: &str, is_promoted: bool) -> usize {
         .count()
 }
 
-/// The hosts whose last fencing or unfencing has failed. A confirmation ends that until the host is back.
+/// The hosts whose last fencing or unfencing has failed, unless the cluster itself has refused it without need. A confirmation
+/// ends that until the host is back.
 fn failed_fencings(world: &World, node: &Node) -> Vec<String> {
     let mut records = node.status().fencing;
     records.retain(|it| !it.state.is_pending() && it.status != ExecutionStatus::Cancelled.number());
     records.sort_by_key(|it| it.at);
-    let last: BTreeMap<String, FenceState> =
-        records.iter().map(|it| (it.target.to_string(), it.state)).collect();
-    let is_confirmed =
-        |host: &str| world.watch.causes.as_ref().is_some_and(|it| it.fencings.is_confirmed(world, host));
-    let failed = last.into_iter().filter(|(host, state)| *state == FenceState::Failed && !is_confirmed(host));
-    // a device that has lied is not even tried
-    failed.map(|(host, _)| host).chain(distrusted_devices(&node.cib()).into_keys()).collect()
+    let last = BTreeMap::from_iter(records.iter().map(|it| (it.target.to_string(), it)));
+    let (accounts, skipped) =
+        (world.watch.causes.as_ref().map(|it| &it.fencings), distrusted_devices(&node.cib()));
+    let is_real = |(host, record): &(String, &FenceRecord)| {
+        let is_skipped =
+            record.status == ExecutionStatus::NoFenceDevice.number() && skipped.contains_key(host);
+        record.state == FenceState::Failed
+            && record.reason != cluster::fencing::watchdog::disarmed(host)
+            && accounts.is_none_or(|it| {
+                !it.is_confirmed(world, host) && (!is_skipped || it.has_useless_device(host))
+            })
+    };
+    last.into_iter().filter(is_real).map(|(host, _)| host).collect()
 }
 
 /// By node, the devices that have lied about its fencing.
 pub fn distrusted_devices(cib: &Cib) -> BTreeMap<String, BTreeSet<String>> {
     let of_node = |node: &cib::config::Node| {
-        let value = pairs(&node.instance_attributes).find(|(name, _)| *name == DISTRUSTED)?.1;
-        let devices =
-            value.split_whitespace().filter_map(|it| it.split('=').next()).flat_map(|it| it.split('+'));
+        let values =
+            pairs(&node.instance_attributes).filter(|(name, _)| [DISTRUSTED, SUSPECTED].contains(name));
+        let devices = values
+            .flat_map(|it| it.1.split_whitespace())
+            .filter_map(|it| it.split('=').next())
+            .flat_map(|it| it.split('+'));
         let devices = BTreeSet::from_iter(devices.map(str::to_owned));
         Some((node.uname.as_deref()?.to_owned(), devices)).filter(|(_, it)| !it.is_empty())
     };
@@ -189,22 +200,17 @@ fn hindered(world: &World, node: &Node, plan: &Plan<'_>, unfenced: &[String]) ->
 fn has_cause(world: &World, model: &Model<'_>, wait: &Wait, resource: &str) -> bool {
     let host = &*wait.nodes[0];
     let connection = model.nodes.values().find(|it| *it.name == *host).and_then(|it| it.connection);
+    let is_there =
+        || world.watch.causes.as_ref().is_some_and(|it| it.fencings.was_left_on(world, resource, host));
     match wait.kind {
-        WaitKind::LeftNode | WaitKind::UnmanagedNode => {
-            world
-                .watch
-                .causes
-                .as_ref()
-                .is_some_and(|it| it.fencings.has_left_in_maintenance(host) || it.fencings.has_survived(host))
-                || (connection.into_iter().chain(connection.and_then(|it| model.resources[it].launcher)))
-                    .any(|it| !model.resources[it].managed)
-                    && world.connected_to(host).is_empty()
-                // it may be empty, but it could not be probed
-                || world.falsely_fenced.contains(host)
-                    && model.nodes.values().any(|it| *it.name == *host && it.maintenance)
+        WaitKind::LeftNode | WaitKind::FencingFailed => is_there(),
+        WaitKind::UnmanagedNode => {
+            let mut links =
+                connection.into_iter().chain(connection.and_then(|it| model.resources[it].launcher));
+            is_there() || links.any(|it| !model.resources[it].managed) && world.connected_to(host).is_empty()
         }
         WaitKind::PendingNode => world.host(host).node.is_none(),
-        WaitKind::ProofFailed => world.agents.is_broken(world.id(host), host, resource, None),
+        WaitKind::ProofFailed => is_there() && world.agents.is_broken(world.id(host), host, resource, None),
         _ => false,
     }
 }

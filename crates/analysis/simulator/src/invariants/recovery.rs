@@ -11,10 +11,8 @@ use cluster::{FenceState, Node, Planner, SchedulerPlanner, Wait, WaitKind};
 use scheduler::model::Model;
 
 use super::copies::{Policy, is_service, pairs, primitives};
-use super::progress::{distrusted_devices, operations};
-use super::{
-    fixed_point, inherited, is_at_fixed_point, is_held, is_on_node_in_maintenance, plan, replicas_agree,
-};
+use super::progress::operations;
+use super::{fixed_point, is_at_fixed_point, is_held, is_on_node_in_maintenance, plan, replicas_agree};
 use crate::world::World;
 
 /// How each violation of this invariant begins.
@@ -37,11 +35,11 @@ pub fn remotes_without_device(world: &World) -> Option<(String, Vec<String>)> {
     Some((status.name.to_string(), policy.without_device.into_iter().filter(has_failed).collect()))
 }
 
-/// A node with quorum, and the hosts that it waits for because they have survived a fencing.
+/// A node with quorum, and the hosts that it waits for because a device has really left them running.
 pub fn awaited_survivors(world: &World) -> Option<(String, Vec<String>)> {
     let (node, fencings) = (world.quorate_node()?, &world.watch.causes.as_ref()?.fencings);
-    let (status, distrusted) = (node.status(), distrusted_devices(&node.cib()));
-    let has_survived = |host: &str| fencings.has_survived(host) || distrusted.contains_key(host);
+    let status = node.status();
+    let has_survived = |host: &str| fencings.has_survived(host) || fencings.has_useless_device(host);
     let hosts = status.waits.iter().filter(|it| !it.kind.ends_by_itself()).flat_map(|it| &it.nodes);
     let hosts = BTreeSet::from_iter(hosts.filter(|it| has_survived(it)).map(ToString::to_string));
     Some((status.name.to_string(), Vec::from_iter(hosts)))
@@ -146,7 +144,7 @@ pub fn services_run(world: &World) -> Result<(), String> {
             let real = real_copies(world, id, is_promotion).filter(is_free).count();
             let most = if is_bound_to_one_node(&planned.model, id) { 1 } else { most };
             let wanted = operations(&planned, id, begin).take(most).count();
-            if real < wanted && !inherited::excused(&plan(world, &cib).model).contains(id) {
+            if real < wanted {
                 return Err(format!("a service lacks {state} copies: {id} has {real} of {wanted}"));
             }
         }

@@ -13,7 +13,7 @@ impl Rehearsal {
         let world = &mut self.world;
         match failure {
             Failure::Device(device) => world.agents.codes.extend(device_actions(device).map(|key| (key, 1))),
-            Failure::QuorumDevice => set_quorum_device(world, false),
+            Failure::QuorumDevice => world.bus.set_quorum_device(false, world.time),
             Failure::Power(host) if world.remotes.contains_key(host) => world.power_off_remote(host),
             Failure::Power(host) => {
                 self.lost.insert(host.clone(), world.time);
@@ -37,7 +37,7 @@ impl Rehearsal {
             Failure::Device(device) => {
                 world.agents.codes.retain(|key, _| !device_actions(device).contains(key))
             }
-            Failure::QuorumDevice => set_quorum_device(world, true),
+            Failure::QuorumDevice => world.bus.set_quorum_device(true, world.time),
             Failure::Power(host) if world.remotes.contains_key(host) => world.power_on_remote(host),
             Failure::Power(host) | Failure::Cut(host) | Failure::Link(host) => {
                 world.bus.isolated.remove(&world.id(host));
@@ -135,11 +135,6 @@ impl Rehearsal {
         });
         found.min().map(|(_, host, name)| (host.to_owned(), name.clone()))
     }
-}
-
-fn set_quorum_device(world: &mut World, works: bool) {
-    world.bus.voting.device.iter_mut().for_each(|device| device.works = works);
-    world.bus.recount(world.time);
 }
 
 fn device_actions(device: &str) -> [String; 6] {

@@ -3,11 +3,9 @@
 
 use cib::base_name;
 use cluster::{Op, Remedy, WaitKind};
-use language::Place;
 
 use super::play::Player;
-use crate::invariants::causes::{Causes, has_lost_ticket};
-use crate::invariants::inherited;
+use crate::invariants::causes::has_lost_ticket;
 use crate::remote::RemoteHost;
 use crate::world::Habit;
 
@@ -23,11 +21,6 @@ impl Player {
             return;
         }
         self.reboot_hosts_without_ticket();
-        if inherited::loops_for_failure_in_maintenance(&self.world) {
-            // the cluster runs, so the change is accepted
-            let _ = self.manage_everything(Place { line: 0, column: 0 });
-            self.world.watch.causes.iter_mut().for_each(Causes::note_end_of_loop);
-        }
         let waits = self.world.quorate_node().filter(|it| !it.is_idle()).map(|it| it.status().waits);
         for wait in waits.into_iter().flatten() {
             match (wait.kind, wait.remedies.first(), wait.blocked.first()) {

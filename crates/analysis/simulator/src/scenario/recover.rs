@@ -17,6 +17,9 @@ impl Player {
     /// `down`: nodes that lose their power and stay off.
     pub(super) fn recover(&mut self, down: &[String], place: Place) {
         self.repair_agents();
+        if self.world.bus.voting.device.as_ref().is_some_and(|it| !it.works) {
+            self.world.bus.set_quorum_device(true, self.world.time);
+        }
         self.reset_falsely_fenced();
         self.world.stay_off = down.iter().map(|name| self.world.id(name)).collect();
         for name in down {
@@ -60,6 +63,7 @@ impl Player {
 
     /// Fence devices too.
     pub(super) fn repair_agents(&mut self) {
+        self.world.sbd.without_disk.clear();
         let AgentRules { shortest, longest, supplies, writes, .. } = std::mem::take(&mut self.world.agents);
         self.world.agents = AgentRules { shortest, longest, supplies, writes, ..AgentRules::default() };
     }

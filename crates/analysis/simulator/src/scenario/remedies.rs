@@ -63,7 +63,9 @@ impl Player {
                 self.world.start(node);
                 return Ok(());
             }
-            Remedy::Manage(_) => return self.manage_everything(Place { line: 0, column: 0 }),
+            Remedy::Manage(_) | Remedy::ManageResource(_) => {
+                return self.manage_everything(Place { line: 0, column: 0 });
+            }
             Remedy::Stickiness(resource) => add_meta_attribute(resource, "resource-stickiness", "INFINITY"),
             Remedy::EndLoop { resources, .. } => {
                 for resource in resources {

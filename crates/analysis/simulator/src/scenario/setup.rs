@@ -27,7 +27,8 @@ pub(super) struct Setup {
     watchdog: Option<u64>,
     checks: Checks,
     level: Option<u16>,
-    needs_majority: bool,
+    quorum: Quorum,
+    sbd: Option<u64>,
     /// The nodes start without a stored configuration.
     pub starts_empty: bool,
     /// As it is after the lines that were read so far.
@@ -76,9 +77,18 @@ pub(crate) struct Beginning {
     pub(super) checks: Checks,
     /// The only protocol level that the nodes speak.
     level: Option<u16>,
-    /// Two nodes run without `two_node`.
-    needs_majority: bool,
+    quorum: Quorum,
+    sbd: Option<u64>,
     starts_empty: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Quorum {
+    /// A majority, or `two_node`.
+    Usual,
+    Majority,
+    /// One more vote goes to the larger partition, or to that of the first node.
+    Device,
 }
 
 impl Default for Setup {
@@ -91,7 +101,8 @@ impl Default for Setup {
             watchdog: None,
             checks: Checks::default(),
             level: None,
-            needs_majority: false,
+            quorum: Quorum::Usual,
+            sbd: None,
             starts_empty: false,
             configuration,
             first: None,
@@ -119,6 +130,10 @@ impl Setup {
                 [time] => self.watchdog = Some(super::line::milliseconds(time)?),
                 _ => return Err(Fault::new(keyword.place, "expected: watchdog TIME")),
             },
+            "sbd" => match rest {
+                [time] => self.sbd = Some(super::line::milliseconds(time)?),
+                _ => return Err(Fault::new(keyword.place, "expected: sbd TIME")),
+            },
             "check" => match rest {
                 [what] if what.text == "copies" => self.checks.copies = true,
                 [what] if what.text == "all" => {
@@ -144,8 +159,9 @@ impl Setup {
             },
             "protocol" => self.level = Some(level(keyword, rest)?),
             "quorum" => match rest {
-                [what] if what.text == "majority" => self.needs_majority = true,
-                _ => return Err(Fault::new(keyword.place, "expected: quorum majority")),
+                [what] if what.text == "majority" => self.quorum = Quorum::Majority,
+                [what] if what.text == "device" => self.quorum = Quorum::Device,
+                _ => return Err(Fault::new(keyword.place, "expected: quorum majority|device")),
             },
             "agent" | "agents" | "boot" | "checkpoints" | "detection" | "devices" | "messages"
             | "packets" | "release" | "seed" | "supplies" => return Ok(false),
@@ -279,15 +295,14 @@ impl Setup {
                 "nothing happens: 'start' starts the cluster, events come after it",
             ));
         };
-        if self.watchdog.is_some() && self.nodes.len() < 3 {
-            return Err(Fault::new(place, "watchdog fencing needs three or more nodes"));
+        if self.watchdog.is_some() && self.nodes.len() + usize::from(self.quorum == Quorum::Device) < 3 {
+            return Err(Fault::new(place, "watchdog fencing needs three or more nodes, or 'quorum device'"));
         }
         let errors = cib::schema::validate(&first);
         if let Some(error) = errors.iter().find(|finding| finding.severity >= cib::Severity::Error) {
             return Err(Fault::new(place, format!("the cluster would refuse the configuration: {error}")));
         }
-        let Setup { nodes, remotes, guests, watchdog, checks, level, needs_majority, starts_empty, .. } =
-            self;
+        let Setup { nodes, remotes, guests, watchdog, checks, level, quorum, sbd, starts_empty, .. } = self;
         Ok(Beginning {
             nodes,
             remotes,
@@ -296,7 +311,8 @@ impl Setup {
             watchdog,
             checks,
             level,
-            needs_majority,
+            quorum,
+            sbd,
             starts_empty,
         })
     }
@@ -347,7 +363,12 @@ impl Beginning {
         world.rings_stand_still = true;
         world.bus.delay = 0;
         world.bus.loss = Loss::Nothing;
-        world.bus.two_node = hosts == 2 && !self.needs_majority;
+        world.bus.two_node = hosts == 2 && self.quorum == Quorum::Usual;
+        if self.quorum == Quorum::Device {
+            world.bus.voting.device = Some(crate::bus::QuorumDevice { votes: 1, works: true });
+            world.bus.voting.tie_breaker = world.hosts.keys().next().copied();
+        }
+        world.sbd.timeout = self.sbd;
         world
     }
 }

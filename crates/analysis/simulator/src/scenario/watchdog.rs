@@ -13,9 +13,8 @@ pub(crate) struct Watchdogs(BTreeMap<NodeId, u64>);
 impl Watchdogs {
     /// Resets the hosts whose time is up, and returns their names.
     pub fn fire(&mut self, world: &mut World) -> Vec<String> {
-        let Some(timeout) = world.watchdog_bound else { return Vec::new() };
-        let mut expired = Vec::new();
-        for host in world.hosts.values() {
+        let mut expired = world.starved_by_sbd();
+        for (host, timeout) in world.hosts.values().filter_map(|host| Some((host, world.watchdog_bound?))) {
             let was_reset = self.0.get(&host.id).is_some_and(|fed| host.off_at >= Some(*fed));
             if was_reset || host.watchdog.is_none() {
                 self.0.remove(&host.id);

@@ -273,6 +273,30 @@ impl Cluster {
         }
     }
 
+    /// Adds a quorum device, and replaces the power switch by sbd with a disk, where they fit. Returns the events of their faults,
+    /// without the last word.
+    pub fn add_arbiters(&mut self, random: &mut Random) -> Vec<String> {
+        let mut faults = Vec::new();
+        if self.nodes.len().is_multiple_of(2)
+            && self.hardware.iter().all(|it| !it.starts_with("quorum"))
+            && random.chance(70)
+        {
+            self.hardware.push("quorum device".to_owned());
+            faults.push("qdevice".to_owned());
+        }
+        let mut devices = Vec::from_iter(self.resources.iter_mut().filter(|it| it.kind == Kind::Device));
+        if let [device] = &mut devices[..]
+            && device.id == "pdu"
+            && self.remotes.is_empty()
+        {
+            device.body = device.body.replace("fence_pdu", "fence_sbd");
+            // msgwait has to fit into the shortest timeout that is drawn
+            self.hardware.push("sbd 3s".to_owned());
+            faults.push(format!("sbd-disk {}", random.choose(&self.nodes)));
+        }
+        faults
+    }
+
     /// Keeps some neighbours from starting at the same time.
     pub fn serialize(&mut self, random: &mut Random) {
         for pair in self.tops().windows(2).filter(|pair| !pair.contains(&"machine") && random.chance(10)) {

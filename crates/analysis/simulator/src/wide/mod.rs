@@ -62,6 +62,7 @@ fn scenario(seed: u64, has_faults: bool) -> String {
     // with random numbers of their own, these change only the seeds that draw them
     let mut own = Random::new(!seed);
     cluster.serialize(&mut own);
+    let arbiters = if seed.is_multiple_of(5) { cluster.add_arbiters(&mut own) } else { Vec::new() };
     let mut lines = cluster.lines();
     lines.extend(writers::of_actions(&cluster, &mut own));
     lines.extend(["check all", "check next-start"].map(str::to_owned));
@@ -71,7 +72,16 @@ fn scenario(seed: u64, has_faults: bool) -> String {
         17 => Some(Extra::Load),
         _ => None,
     };
-    let events = events::draw(&mut cluster, late, has_faults, extra.filter(|_| has_faults), &mut random);
+    let mut events = events::draw(&mut cluster, late, has_faults, extra.filter(|_| has_faults), &mut random);
+    for arbiter in arbiters.iter().filter(|_| has_faults) {
+        let position =
+            |word| events.iter().position(|it| it.split(' ').next() == Some(word)).unwrap_or(events.len());
+        let (first, end) = (position("start") + 1, position("recover"));
+        // the repair comes first as often as not, which leaves the fault in place
+        for state in ["fails", "works"] {
+            events.insert(first + own.below(end - first + 1), format!("try {arbiter} {state}"));
+        }
+    }
     let is_waived = |line: &String| BEYOND_CONSTRAINTS.iter().any(|words| line.contains(words));
     if is_plain && !lines.iter().chain(&events).any(is_waived) {
         lines.push("check constraints".to_owned());

@@ -222,6 +222,9 @@ impl World {
         let duration = if connects { self.duration(id, &run.device, &run.action) } else { FOR_EVER };
         let target = run.target.is_some();
         let fails = target && self.agents.fence_fails > 0 && self.random.chance(self.agents.fence_fails);
+        let fails = fails || self.sbd.is_unusable(&run.agent, id);
+        let duration =
+            duration.max(self.sbd.message_wait(&run.agent).filter(|_| target && !fails).unwrap_or(0));
         let fixed = self.agents.codes.get(&format!("{}:{}", run.device, run.action)).copied();
         let time = self.time;
         let Some(host) = self.hosts.get_mut(&id) else { return };
@@ -331,7 +334,7 @@ impl World {
                 self.falsely_fenced.extend(survivor);
             } else if run.agent == STORAGE_SWITCH {
                 self.ports_switched.push((target.clone(), format!("{} {}", run.device, run.action)));
-            } else {
+            } else if !self.sbd.is_unusable(&run.agent, self.id(target)) {
                 self.switch(id, &run.device, &run.action, target);
             }
         }

@@ -206,7 +206,7 @@ impl World {
         let mut config = Config::plain(id.0, name, &peers);
         config.incarnation = host.incarnation().into();
         config.boot = Some(host.boots.to_string());
-        config.have_watchdog = self.watchdog_bound.is_some();
+        config.have_watchdog = self.watchdog_bound.or(self.sbd.timeout).is_some();
         config.watchdog_bound = self.watchdog_bound;
         config.action_limit = self.action_limit;
         if self.loses_checkpoints {
@@ -306,6 +306,7 @@ impl World {
         host.processes.clear();
         host.records = Records::default();
         (host.is_unfinished, host.watchdog) = (false, None);
+        self.sbd.without_disk.remove(&host.id);
         self.falsely_fenced.remove(name);
         self.falsely_cut_off.remove(name);
         self.note(name, "power off");

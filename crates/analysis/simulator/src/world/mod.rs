@@ -7,6 +7,7 @@ mod host;
 mod quirk;
 mod records;
 mod ring;
+mod sbd;
 mod services;
 mod timeline;
 mod watchers;
@@ -64,6 +65,7 @@ pub struct World {
     /// Milliseconds within which each host's watchdog resets it when its node is not healthy; nothing plays
     /// the watchdog but the scenario.
     pub watchdog_bound: Option<u64>,
+    pub(crate) sbd: sbd::Sbd,
     /// How many operations at once each host is given by its own setting.
     pub action_limit: Option<u32>,
     /// Milliseconds after which the membership notices that a host has lost power.
@@ -148,6 +150,7 @@ impl World {
             agents: AgentRules { longest: 50, ..AgentRules::default() },
             reboot_after: None,
             watchdog_bound: None,
+            sbd: Default::default(),
             action_limit: None,
             losses_noticed_after: 0,
             rings_stand_still: false,

@@ -1,6 +1,6 @@
 //! Fence devices that report success while their target keeps running (rules 4.58.5, 4.58.6).
 
-use cluster::fencing::distrust::{DISTRUSTED, TEST_CLIENT};
+use cluster::fencing::distrust::{DISTRUSTED, SUSPECTED, TEST_CLIENT};
 use cluster::{FenceRecord, FenceRequest, FenceState, Reply, Request};
 use simulator::scenario::world_after;
 use simulator::{World, demo};
@@ -92,7 +92,9 @@ fn a_node_that_was_cut_off_exposes_the_device_when_it_returns() {
     world.split(&[&["node1", "node2"], &["node3"]]);
     wait(&mut world, 60_000, |world| !successes(world).is_empty());
     world.heal();
-    wait(&mut world, 60_000, |world| world.node("node2").cib_text().contains(DISTRUSTED));
+    world.run(55_000);
+    assert!(is_only_suspected(&world));
+    wait(&mut world, 20_000, is_distrusted);
 }
 
 #[test]
@@ -104,7 +106,7 @@ fn it_is_stored_even_if_the_wrong_host_took_quorum_with_it() {
     wait(&mut world, 60_000, |world| world.node("node2").status().fencing.iter().any(|it| it.survived));
     world.power_off("node1");
     world.power_off("node3");
-    wait(&mut world, 60_000, |world| world.node("node2").cib_text().contains(DISTRUSTED));
+    wait(&mut world, 60_000, is_only_suspected);
 }
 
 /// `app` runs on node3, whose device has just reported a false success. `more`: further configuration.
@@ -118,6 +120,10 @@ fn with_survivor(more: &str) -> World {
     fence(&mut world, "node3", "pcs");
     world.agents.fence_lies = false;
     world
+}
+
+fn is_only_suspected(world: &World) -> bool {
+    world.node("node2").cib_text().contains(SUSPECTED) && !is_distrusted(world)
 }
 
 fn is_distrusted(world: &World) -> bool {
@@ -144,14 +150,15 @@ fn the_status_says_what_may_still_run_and_what_runs_twice() {
 }
 
 #[test]
-fn the_device_stays_in_use_only_if_its_target_goes_down_soon() {
-    for (delay, expected) in [(100, false), (8000, false), (12_000, true)] {
+fn the_device_stays_in_use_only_if_its_target_goes_down_within_its_timeout() {
+    for delay in [100, 8000, 12_000, 58_000, 62_000] {
         let mut world = with_survivor("");
         world.run(delay);
         world.power_off("node3");
         world.run(60_000);
-        assert_eq!(is_distrusted(&world), expected, "{delay}\n{}", world.timeline_text());
-        assert_eq!(world.active_on("app").is_empty(), expected, "{delay}\n{}", world.timeline_text());
+        assert_eq!(is_distrusted(&world), delay > 60_000, "{delay}\n{}", world.timeline_text());
+        // after 10 s, a host that falls silent may as well be cut off
+        assert_eq!(world.active_on("app").is_empty(), delay > 10_000, "{delay}\n{}", world.timeline_text());
         assert_eq!(successes(&world).len(), 1);
     }
 }
@@ -162,7 +169,8 @@ fn stopping_the_cluster_on_the_survivor_does_not_clear_the_device() {
     world.run(1000);
     world.step(world.id("node3"), cluster::Input::Shutdown { escalate: false });
     world.run(60_000);
-    assert!(is_distrusted(&world), "{}", world.timeline_text());
+    assert!(is_only_suspected(&world), "{}", world.timeline_text());
+    assert!(matches!(fence(&mut world, "node3", "pcs"), Reply::Refused(_)), "it is known to be running");
     active(&world, "app", &["node3"]);
 }
 
@@ -171,6 +179,37 @@ fn the_device_is_not_used_again_while_its_target_is_watched() {
     let mut world = with_survivor("");
     world.run(1000);
     assert!(matches!(fence(&mut world, "node3", "pcs"), Reply::Refused(_)), "{}", world.timeline_text());
+}
+
+#[test]
+fn a_target_that_resets_itself_is_fenced_and_its_device_only_suspected() {
+    let mut world = with_survivor("watchdog 5s");
+    world.run(5000);
+    assert!(!world.node("node3").is_healthy());
+    world.power_off("node3");
+    world.run(90_000);
+    assert!(is_only_suspected(&world), "{}", world.timeline_text());
+    assert_eq!(world.active_on("app").len(), 1);
+}
+
+#[test]
+fn a_suspected_device_is_tried_last_and_first_in_a_test() {
+    for levels in ["", "fencing_topology pdu spare"] {
+        let mut world = with_survivor(&format!(
+            "primitive spare stonith:fence_pdu params pcmk_host_list=node3\n{levels}"
+        ));
+        world.run(30_000);
+        assert!(is_only_suspected(&world));
+        let [liar, other] = &successes(&world)[..] else { panic!("{}", world.timeline_text()) };
+        for (client, is_other_broken, expected) in
+            [("pcs", false, other), (TEST_CLIENT, false, liar), ("pcs", true, liar)]
+        {
+            restart(&mut world, "node3");
+            world.agents.codes.extend(is_other_broken.then(|| (format!("{other}:off"), 1)));
+            fence(&mut world, "node3", client);
+            assert_eq!(successes(&world).last(), Some(expected), "{levels}: {client}");
+        }
+    }
 }
 
 /// The wrong plug resets another host, so the objection arrives in or near a join round.

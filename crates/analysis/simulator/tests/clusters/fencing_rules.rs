@@ -144,7 +144,7 @@ fn rule_4_58_2_a_node_that_is_announced_as_fenced_and_lives_leaves_and_its_devic
     let mut world = demo_cluster(205);
     world.agents.fence_lies = true;
     fence(&mut world, "node2", "node3", "off");
-    wait(&mut world, 30_000, |world| world.host("node3").ended.is_some());
+    wait(&mut world, 70_000, |world| world.host("node3").ended.is_some());
     assert_eq!(world.host("node3").ended.as_ref().map(|(code, _)| *code), Some(100));
     world.run(1000);
     let records = history(&world, "node2");

@@ -195,7 +195,7 @@ fn messages_are_read_and_written_as_their_level_has_them() {
 /// The release that introduced each level. A new level needs a row here, and so a new version.
 #[test]
 fn the_version_rises_with_each_level() {
-    let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"];
+    let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"];
     assert_eq!(releases.len(), usize::from(Levels::OWN.newest));
     assert!(releases.is_sorted_by(|a, b| cib::value::compare_versions(a, b).is_lt()));
     let own = env!("CARGO_PKG_VERSION").trim_end_matches("-dev");

@@ -21,6 +21,7 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (15, &[Warning], "Corosync's token timeout is too short for the observed pauses."),
     (16, &[Note], "Corosync's token timeout could be shorter."),
     (17, &[Note], "Corosync's ping interval delays early fencing."),
+    (18, &[Warning], "A probe after a maintenance or a restart has failed."),
     (21, &[Warning], "The nodes of a two-node cluster may fence each other at the same time."),
     (22, &[Critical], "The quorum and fencing settings allow a split brain."),
     (23, &[Note], "A setting waives a part of the interlock's guarantee."),

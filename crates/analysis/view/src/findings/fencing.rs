@@ -77,6 +77,9 @@ pub(super) fn findings(cluster: Cluster<'_>) -> Vec<Finding> {
 fn untested(node: &str, reason: Unproven, devices: &Devices) -> Finding {
     let what = match reason {
         Unproven::Never => format!("fencing of {node} has never been tested"),
+        Unproven::Failed if devices.distrusted(node).is_empty() => {
+            distrust::suspicion(node, &Vec::from_iter(devices.suspected(node)).join(" and "))
+        }
         Unproven::Failed => {
             distrust::explanation(node, &Vec::from_iter(devices.distrusted(node)).join(" and "))
         }
@@ -87,6 +90,18 @@ fn untested(node: &str, reason: Unproven, devices: &Devices) -> Finding {
     let why = "a wrong password or plug shows only when the node is lost";
     let found = Finding::new(UNTESTED, Severity::Warning, what, why, Remedy::test_fencing(node));
     Finding { node: Some(node.to_owned()), ..found.interrupting() }
+}
+
+pub(super) fn unprobed(cluster: Cluster<'_>) -> impl Iterator<Item = Finding> {
+    cluster.health.facts.unprobed.iter().map(|(node, resources)| {
+        let what = format!("{} could not be probed on {node}", resources.join(", "));
+        let why = "a start there may fail, and a copy that was started by hand would go unnoticed";
+        let only =
+            if let [one] = &resources[..] { format!(" {}", cib::base_name(one)) } else { String::new() };
+        let steps = format!("repair the agent on {node}, then run 'pcs resource refresh{only} node={node}'");
+        let found = Finding::new(18, Severity::Warning, what, why, Remedy::Steps(steps));
+        Finding { node: Some(node.clone()), resources: resources.clone(), ..found }
+    })
 }
 
 pub(super) fn interlock(cluster: Cluster<'_>) -> Vec<Finding> {

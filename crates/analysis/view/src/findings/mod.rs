@@ -135,7 +135,12 @@ impl Cluster<'_> {
 /// The findings about services, nodes and fencing. Their remedies have not been tried.
 fn present(cluster: Cluster<'_>) -> Vec<Finding> {
     let of_services = cluster.has_status.then(|| services::findings(cluster));
-    let mut found = of_services.into_iter().flatten().chain(fencing::findings(cluster)).collect();
+    let mut found = of_services
+        .into_iter()
+        .flatten()
+        .chain(fencing::findings(cluster))
+        .chain(fencing::unprobed(cluster))
+        .collect();
     leftovers::explain(&cluster.health.facts.leftovers, &mut found);
     found
 }

@@ -166,7 +166,7 @@ fn classify(it: &Finding, health: &Health) -> (Subject, Rank) {
             "quorum" => (Subject::Quorum, rank),
             "fencing-failed" => (node, Rank::Diagnosis),
             "operation" | "proof" => (Subject::Consequence, rank),
-            "backoff" | "proof-failed" | "agent-loop" | "held-move" => (own(), rank),
+            "backoff" | "proof-failed" | "blocked-stop" | "agent-loop" | "held-move" => (own(), rank),
             _ => (node, rank),
         };
     }

@@ -15,6 +15,8 @@ pub struct Facts {
     pub manager: Manager,
     /// The cluster nodes whose fencing is not known to work.
     pub untested: Vec<(String, Unproven)>,
+    /// By node: the resources whose additional probe has failed.
+    pub unprobed: BTreeMap<String, Vec<String>>,
     /// Only while quorum is missing.
     pub votes: Option<Votes>,
     /// `None` without Corosync's figures.

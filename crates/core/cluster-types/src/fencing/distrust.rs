@@ -1,5 +1,5 @@
-//! Devices that reported success while their target kept running (rule 4.58.5). They are not used for that target until one of
-//! them is changed or they pass a test.
+//! Devices that reported success while their target kept running (rule 4.58.5). Until one of them is changed or they pass a
+//! test, they are tried last for that target, or not at all if the failure is proven.
 
 use std::collections::BTreeSet;
 
@@ -9,9 +9,9 @@ use super::device::Device;
 use super::devices::Devices;
 use crate::NodeName;
 
-/// Its value is `DEVICE+DEVICE=DIGEST@TIME` for each failure, separated by spaces. The digest is
+/// Their value is `DEVICE+DEVICE=DIGEST@TIME` for each failure, separated by spaces. The digest is
 /// [`Devices::digest`] at that time, which is in epoch seconds.
-pub use cib::fencing::DISTRUSTED;
+pub use cib::fencing::{DISTRUSTED, SUSPECTED};
 
 /// The client of a fencing test, the only operation that uses such devices.
 pub const TEST_CLIENT: &str = "systole fence test";
@@ -40,10 +40,10 @@ impl FalseSuccess {
         (!devices.is_empty()).then(|| FalseSuccess { target: target.into(), devices, digest, at })
     }
 
-    /// The value of [`DISTRUSTED`] that includes this failure; `None` if it has it already, or a device has changed since.
+    /// The value of the attribute `name` that includes this failure; `None` if it has it already, or a device has changed since.
     #[must_use]
-    pub fn attribute(&self, all: &Devices) -> Option<String> {
-        let mut known = stored(&self.target, all);
+    pub fn attribute(&self, name: &str, all: &Devices) -> Option<String> {
+        let mut known = stored(&self.target, name, all);
         if known.contains(self) || !self.is_current(all) {
             return None;
         }
@@ -52,19 +52,21 @@ impl FalseSuccess {
         Some(to_value(&known))
     }
 
-    fn is_current(&self, all: &Devices) -> bool {
+    /// Whether no device has changed since.
+    #[must_use]
+    pub fn is_current(&self, all: &Devices) -> bool {
         self.digest == all.digest(&self.target, &self.devices)
     }
 }
 
-fn stored(target: &str, all: &Devices) -> Vec<FalseSuccess> {
+fn stored(target: &str, name: &str, all: &Devices) -> Vec<FalseSuccess> {
     let parse = |word: &str| {
         let (rest, at) = word.rsplit_once('@')?;
         let (devices, digest) = rest.rsplit_once('=')?;
         let devices = devices.split('+').map(str::to_owned).collect();
         Some(FalseSuccess { target: target.into(), devices, digest: digest.to_owned(), at: at.parse().ok()? })
     };
-    all.node_attribute(target, DISTRUSTED).unwrap_or_default().split_whitespace().filter_map(parse).collect()
+    all.node_attribute(target, name).unwrap_or_default().split_whitespace().filter_map(parse).collect()
 }
 
 fn to_value(failures: &[FalseSuccess]) -> String {
@@ -72,11 +74,11 @@ fn to_value(failures: &[FalseSuccess]) -> String {
     words.collect::<Vec<_>>().join(" ")
 }
 
-/// The value of [`DISTRUSTED`] after these devices have passed a test, possibly empty; `None` if it stays the same.
+/// The value of the attribute `name` after these devices have passed a test, possibly empty; `None` if it stays the same.
 #[must_use]
-pub fn attribute_after_test(target: &str, passed: &[String], all: &Devices) -> Option<String> {
+pub fn attribute_after_test(target: &str, name: &str, passed: &[String], all: &Devices) -> Option<String> {
     let (lifted, kept): (Vec<_>, Vec<_>) =
-        stored(target, all).into_iter().partition(|it| it.devices.iter().all(|id| passed.contains(id)));
+        stored(target, name, all).into_iter().partition(|it| it.devices.iter().all(|id| passed.contains(id)));
     (!lifted.is_empty()).then(|| to_value(&kept))
 }
 
@@ -89,26 +91,57 @@ pub fn explanation(target: &str, devices: &str) -> String {
     )
 }
 
+/// Why such devices are tried last.
+#[must_use]
+pub fn suspicion(target: &str, devices: &str) -> String {
+    format!(
+        "{devices} reported success while {target} kept running, and is tried last until 'systole fence test {target}' passes"
+    )
+}
+
 impl Devices {
     /// The devices that must not be used to fence this node.
     #[must_use]
     pub fn distrusted(&self, target: &str) -> BTreeSet<String> {
-        stored(target, self).into_iter().filter(|it| it.is_current(self)).flat_map(|it| it.devices).collect()
+        self.listed(target, DISTRUSTED).collect()
+    }
+
+    /// Those, and the ones that are tried last.
+    #[must_use]
+    pub fn suspected(&self, target: &str) -> BTreeSet<String> {
+        self.listed(target, DISTRUSTED).chain(self.listed(target, SUSPECTED)).collect()
+    }
+
+    fn listed(&self, target: &str, name: &str) -> impl Iterator<Item = String> {
+        stored(target, name, self).into_iter().filter(|it| it.is_current(self)).flat_map(|it| it.devices)
+    }
+
+    /// The levels of a fencing that takes this node down. Those with a suspected device come last, and first in a test. Without
+    /// a topology, a suspicion makes a level of each device.
+    #[must_use]
+    pub fn levels_by_trust(&self, target: &str, client: &str) -> Vec<Vec<String>> {
+        let (mut levels, suspected) = (self.topology(target), Vec::from_iter(self.listed(target, SUSPECTED)));
+        let able = || self.devices.iter().filter(|it| !it.is_watchdog() && it.may_fence(target));
+        if levels.is_empty() && !suspected.is_empty() && able().count() > 1 {
+            levels.extend(able().map(|it| vec![it.id.clone()]));
+        }
+        levels.sort_by_key(|level| level.iter().any(|id| suspected.contains(id)) != (client == TEST_CLIENT));
+        levels
     }
 
     /// The devices that a fencing of this node for this client leaves out. Without levels, a test leaves out all but the
-    /// distrusted ones, or it might never reach them.
+    /// suspected ones, or it might never reach them.
     #[must_use]
     pub fn skipped(&self, target: &str, client: &str) -> BTreeSet<String> {
-        let distrusted = self.distrusted(target);
         if client != TEST_CLIENT {
-            return distrusted;
+            return self.distrusted(target);
         }
-        let has_choice = !distrusted.is_empty() && self.topology(target).is_empty();
+        let suspected = self.suspected(target);
+        let has_choice = !suspected.is_empty() && self.topology(target).is_empty();
         self.devices
             .iter()
             .map(|it| it.id.clone())
-            .filter(|id| has_choice && !distrusted.contains(id))
+            .filter(|id| has_choice && !suspected.contains(id))
             .collect()
     }
 }
@@ -137,7 +170,7 @@ mod tests {
     }
 
     fn after_failure(all: &Devices, used: &[&str]) -> Option<String> {
-        FalseSuccess::of("n1", 5, used.iter().filter_map(|id| all.get(id)), all)?.attribute(all)
+        FalseSuccess::of("n1", 5, used.iter().filter_map(|id| all.get(id)), all)?.attribute(DISTRUSTED, all)
     }
 
     fn names(ids: BTreeSet<String>) -> String {
@@ -165,7 +198,7 @@ mod tests {
         assert_eq!(names(read([1, 1], &one).skipped("n1", TEST_CLIENT)), "b san");
         let both = read([1, 1], &after_failure(&read([1, 1], &one), &["b"]).unwrap());
         assert_eq!(names(both.distrusted("n1")), "a b");
-        assert_eq!(attribute_after_test("n1", &["b".to_owned()], &both), Some(one));
-        assert_eq!(attribute_after_test("n1", &["san".to_owned()], &both), None);
+        assert_eq!(attribute_after_test("n1", DISTRUSTED, &["b".to_owned()], &both), Some(one));
+        assert_eq!(attribute_after_test("n1", DISTRUSTED, &["san".to_owned()], &both), None);
     }
 }

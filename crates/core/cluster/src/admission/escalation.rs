@@ -380,7 +380,8 @@ impl Situation<'_> {
                 let remedies = (!host.is_remote())
                     .then_some(start)
                     .into_iter()
-                    .chain([confirm, Remedy::Fence(node.clone())]);
+                    .chain([confirm])
+                    .chain((!policy.is_only_disarmed(&node)).then(|| Remedy::Fence(node.clone())));
                 (
                     WaitKind::LeftNode,
                     format!("{may_run}, which left the cluster without stopping it"),

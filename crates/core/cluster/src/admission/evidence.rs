@@ -23,12 +23,18 @@ impl Admission {
         cx: &mut Context,
     ) {
         let ResultMessage { node, resource, entry, .. } = result;
-        let Some(outcome) = outcome(entry) else { return };
+        let keeps_proof = cx.has(Feature::FailedProbeKeepsProof) && entry.is_probe();
+        // the DC has stopped waiting for an additional probe
+        let overdue = (keeps_proof && !result.recorded).then_some(Outcome::NoAnswer);
+        let Some(outcome) = outcome(entry).or(overdue) else { return };
         let Some((gate, policy)) = self.active_gate(fencing, cx) else { return };
         let migrates = policy.limits.resources.get(resource).is_some_and(|it| it.migrates)
             || gate.may_send(resource, &host(node), &policy);
         let is_launcher = policy.limits.nodes.values().any(|it| it.launcher.as_ref() == Some(resource));
         gate.finished(&entry.transition_key, resource, &host(node), outcome);
+        if keeps_proof {
+            gate.keep_proof(resource, &host(node));
+        }
         let lacks_proof = |role| gate.worth_checking_on(resource, role, &host(node), &policy).is_some();
         let lacks_proof = policy.limited_roles(resource).any(lacks_proof);
         self.escalation.note_result((node.clone(), resource.clone()), entry, outcome, lacks_proof);
@@ -185,6 +191,9 @@ impl Admission {
             gate.note_confirmation(&record.id);
         }
         gate.fencing_finished(&record.id, is_down);
+        if stays_off && is_down && cx.is_joined() && cx.has(Feature::ConfirmationsWithoutQuorum) {
+            cx.any_node(&record.target).iter().for_each(|it| gate.keep_confirmation(&host(it)));
+        }
         let is_unfenced = !record.takes_down() && record.state == FenceState::Done;
         if let Some(member) = cx.members().id(&record.target).filter(|_| is_unfenced) {
             self.orders.note_unfencing(member.0, cx.config().peers.len(), cx.view().quorate);

@@ -77,6 +77,19 @@ impl Admission {
         self.escalation.refusals()
     }
 
+    /// Each node and resource whose additional probe has failed.
+    pub fn unprobed(&self, cx: &Context) -> Vec<(NodeName, String)> {
+        let is_configured = |(host, resource): &(&Host, &str)| {
+            cx.limits().resources.contains_key(*resource)
+                && cx.limits().nodes.contains_key(&String::from((*host).clone()))
+        };
+        self.gate()
+            .unprobed()
+            .filter(is_configured)
+            .map(|(host, it)| (name_of_host(host, cx), it.to_owned()))
+            .collect()
+    }
+
     /// Those that the DC's plan still wants.
     pub fn take_refusals(&mut self, refusals: Vec<Unproven>) {
         self.escalation.set_refusals(refusals);
@@ -148,6 +161,7 @@ impl Admission {
         cx: &mut Context,
     ) {
         self.carry_own_fencings(fencing, cx);
+        cx.view().hosts.iter().for_each(|id| self.orders.gate_mut().note_seen(id.0));
         let (own, is_leaving) = (cx.config().id.0, cx.membership.leaving().is_wanted());
         let remembers = Feature::RememberedEnds.is_in(cx.membership.levels().newest);
         let number = if remembers { hello.quorum_round } else { 0 };
@@ -178,12 +192,7 @@ impl Admission {
             *self = Admission { is_upgrading: true, ..Admission::default() };
             return;
         };
-        let mut summaries =
-            BTreeMap::from_iter(accepted.iter().filter_map(|it| Some((it.id.0, it.proofs.clone()?))));
-        // an older member would not restore them
-        summaries
-            .values_mut()
-            .for_each(|it| _ = it.closed.take_if(|_| !round.has(Feature::SavedClusterState)));
+        let summaries = round.summaries();
         let summaries = BTreeMap::from_iter(summaries.iter().map(|(id, summary)| (*id, summary)));
         let bare = round.without_daemon().into_iter().filter(|_| round.has(Feature::PendingNodes));
         let migratable = policy.limits.resources.iter().filter(|(_, limits)| limits.migrates);
@@ -199,6 +208,12 @@ impl Admission {
         if round.has(Feature::RevocationUntilDeparture) {
             let connected = inventory.hosts.iter().filter(|it| it.is_remote() && policy.is_reachable(it));
             connected.for_each(|host| gate.reopen(host));
+        }
+        for (node, histories) in policy.history.nodes().filter(|_| round.has(Feature::FailedProbeKeepsProof))
+        {
+            let stopped = histories.iter().filter(|(name, it)| it.is_restored && it.has_ended(name));
+            let idle = stopped.filter(|(name, _)| policy.history.pending(node, name).next().is_none());
+            idle.for_each(|(name, _)| gate.inherit_proof(name, &host(node), &policy));
         }
         let unmanaged = accepted.iter().filter_map(|it| it.unmanaged.as_ref());
         self.unmanaged = unmanaged.fold(Unmanaged::default(), |all, one| all.with(one));

@@ -43,6 +43,11 @@ impl<'a> Configured<'a> {
         self.limits.nodes.get(&String::from(host.clone()))
     }
 
+    /// Whether the node has disarmed its watchdog, and has no fence device.
+    pub fn is_only_disarmed(&self, node: &str) -> bool {
+        self.fencing.is_disarmed(node) && !self.fencing.devices().has_device_for(node)
+    }
+
     /// `startup-fencing=false` does not cover a node whose daemon is connected to Corosync, and only does not answer.
     fn is_assumed_down(&self, host: &Host) -> bool {
         !self.options.startup_fencing

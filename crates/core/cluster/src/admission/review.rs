@@ -12,13 +12,16 @@ use crate::dc::fencing_target;
 use crate::fencing::Fencing;
 use crate::members::Condition;
 use crate::planner::Planned;
-use crate::{AnyNode, FenceState, NodeName, Op, Remedy, Wait, WaitKind};
+use crate::{AnyNode, Feature, FenceState, NodeName, Op, Remedy, Wait, WaitKind};
 
 impl Admission {
     /// Holds back what the plan must not do now, and returns what it waits for.
     pub fn review_plan(&mut self, planned: &mut Planned, fencing: &Fencing, cx: &mut Context) -> Steps {
         let mut steps =
             self.escalate(fencing, cx, |escalation, situation| escalation.take_plan(situation, planned));
+        for wait in planned.blocked_recoveries.drain(..).filter(|_| cx.has(Feature::BlockedStops)) {
+            wait.add_to(&mut steps.waits);
+        }
         for (resource, node) in &planned.awaiting_pending {
             pending_node(node).blocking(Op::Start, resource).add_to(&mut steps.waits);
         }

@@ -45,6 +45,8 @@ pub struct Planned {
     pub refused: Vec<(Op, String, NodeName)>,
     /// See [`scheduler::Plan::awaiting_pending`].
     pub awaiting_pending: Vec<(String, NodeName)>,
+    /// See [`scheduler::Plan::blocked_recoveries`].
+    pub blocked_recoveries: Vec<crate::Wait>,
     /// See [`scheduler::Plan::requested_probes`].
     pub requested_probes: BTreeMap<u32, Option<transition::Name>>,
     /// See [`crate::Job::is_for_proof`].
@@ -93,6 +95,26 @@ impl Unmanaged {
             nodes: model.nodes.values().filter(|it| it.maintenance).map(|it| it.id.to_string()).collect(),
         }
     }
+}
+
+fn blocked_recoveries(plan: &scheduler::Plan<'_>) -> Vec<crate::Wait> {
+    let waits = plan.blocked_recoveries().filter_map(|(failed, held)| {
+        let node = NodeName::from(&*plan.model.nodes[*held.active_on.first()?].name);
+        let resource = held.configured_id.to_string();
+        let (state, remedy) = match held.failed && held.blocked {
+            true => (
+                "blocked by a failure",
+                crate::Remedy::RepairAgent { resource: resource.clone(), node: node.clone() },
+            ),
+            false => ("not managed", crate::Remedy::ManageResource(resource.clone())),
+        };
+        let text = format!("a recovery needs the stop of {resource} on {node}, which is {state}");
+        Some(
+            crate::Wait::new(crate::WaitKind::BlockedStop, &node, text, vec![remedy])
+                .blocking(Op::Start, failed.printable_id()),
+        )
+    });
+    waits.collect()
 }
 
 fn unmanaged_hosts(model: &scheduler::model::Model<'_>) -> BTreeSet<NodeName> {
@@ -303,6 +325,7 @@ impl Planner for SchedulerPlanner {
                 .awaiting_pending()
                 .map(|(it, node)| (it.to_owned(), node.into()))
                 .collect(),
+            blocked_recoveries: blocked_recoveries(&plan),
             requested_probes: plan.requested_probes().collect(),
             for_proofs: BTreeSet::new(),
             graph: Arc::new(plan.graph),

@@ -2,15 +2,16 @@
 //! daemons that have seen it leave may restart (rule 4.59.11).
 
 use cib::fencing::WATCHDOG_DISARMED;
+use interlock::{Gate, Host};
 use transition::{Action, Work};
 
-use super::Fencing;
+use super::{DC_CLIENT, Fencing, watchdog};
 use crate::attributes::SHUTDOWN;
 use crate::context::Context;
 use crate::history::ResourceHistory;
 use crate::planner::{Planned, in_flight_key};
 use crate::remote::host::is_connection;
-use crate::{AnyNode, Edit, Op};
+use crate::{AnyNode, Edit, Feature, FenceRecord, Op};
 
 /// The resources that may keep running on a node after its daemon has ended. Fence devices and connections end with it.
 pub fn lasting_resources<'a>(node: &AnyNode, cx: &'a Context) -> impl Iterator<Item = &'a str> + use<'a> {
@@ -32,6 +33,19 @@ pub struct Disarming {
 impl Fencing {
     pub fn is_disarmed(&self, node: &str) -> bool {
         self.devices().node_attribute(node, WATCHDOG_DISARMED).is_some()
+    }
+
+    /// Whether the DC's fencing has failed only because its target has left and disarmed its watchdog. Plans then take that node
+    /// for down. The interlock gets no proof, so it holds up what ran there, and nothing else.
+    pub fn is_left_to_interlock(&self, record: &FenceRecord, gate: &Gate, cx: &Context) -> bool {
+        let AnyNode::Cluster(id) = self.scene(cx).node(&record.target) else { return false };
+        cx.has(Feature::DisarmedNodeIsDown)
+            && cx.is_joined()
+            && cx.options().interlock_enforced
+            && record.client == DC_CLIENT
+            && record.reason == watchdog::disarmed(&record.target)
+            && gate.is_closed(&Host::Node(id.0))
+            && cx.replica().has(&format!("{}/lrm", crate::replica::node_state_path(&id.to_string())))
     }
 
     /// Without quorum such a node leaves its watchdog armed, or has started nothing.

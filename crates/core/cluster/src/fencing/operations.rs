@@ -60,7 +60,7 @@ impl Fencing {
         if record.owner == scene.config.incarnation {
             let has_left = is_marked || scene.has_left_cleanly(&record.target, &self.history);
             self.owned.begin(record.clone(), request, has_left, &scene, self.devices.all());
-            self.owned.skip(&record.id, self.suspects.skipped(record));
+            self.owned.skip(&record.id, self.devices_to_skip(record, cx));
             self.owned.queue(record, &self.history);
         }
         let offers = self.devices.offer(record, timeout, &mut Host::new(execution, cx));

@@ -130,7 +130,10 @@ impl FenceOperation {
         let skipped = context.devices.skipped(&request.target, &request.client);
         let mut operation = FenceOperation {
             has_no_level_left: false,
-            topology: context.devices.topology(&request.target),
+            topology: match request.takes_down() {
+                true => context.devices.levels_by_trust(&request.target, &request.client),
+                false => context.devices.topology(&request.target),
+            },
             skipped: BTreeSet::new(),
             is_disarmed: false,
             was_out_of_reach: false,
@@ -303,7 +306,7 @@ impl FenceOperation {
             let missing = self.missing_devices();
             let reason = match self.topology.is_empty() {
                 true if !self.skipped.is_empty() && self.request.client != TEST_CLIENT => self.why_skipped(),
-                true if missing.is_empty() => "no device can fence it".to_owned(),
+                true if missing.is_empty() => cluster_types::fencing::NO_DEVICE.to_owned(),
                 true => format!("no node can use {missing}: check its agent and location constraints"),
                 false => format!("no node can use all devices of a level: nobody offers {missing}"),
             };

@@ -37,8 +37,11 @@ impl PowerLevel {
         }
         let proof = all.node_attribute(target, PROVEN).unwrap_or_default();
         let tested = tested_devices(proof);
-        if let Some(id) = all.distrusted(target).into_iter().find(|id| tested.contains(id)) {
-            return Err(super::distrust::explanation(target, &id));
+        if let Some(id) = all.suspected(target).into_iter().find(|id| tested.contains(id)) {
+            return Err(match all.distrusted(target).contains(&id) {
+                true => super::distrust::explanation(target, &id),
+                false => super::distrust::suspicion(target, &id),
+            });
         }
         // all of them: one of two power supplies proves nothing
         let is_tested = |level: &Vec<Device>| {

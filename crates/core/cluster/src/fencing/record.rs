@@ -110,6 +110,8 @@ pub enum Survival {
     Open,
     /// The device has only answered too early.
     Brief,
+    /// It has gone down, perhaps by itself. The fencing counts, but says nothing good of the device.
+    Reset,
     /// It has kept running. The fencing is no proof.
     Lasting,
 }

@@ -1,16 +1,16 @@
 //! Nodes that are heard after they were reported as fenced (rules 4.58.2, 4.58.5, 4.58.6).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::options::NoQuorumPolicy;
 use interlock::Remains;
 
 use super::Fencing;
-use super::suspects::Watch;
+use super::suspects::{Proof, Watch};
 use crate::context::Context;
 use crate::execution::Execution;
 use crate::fencing::device::Device;
-use crate::fencing::distrust::{DISTRUSTED, FalseSuccess, explanation};
+use crate::fencing::distrust::{FalseSuccess, TEST_CLIENT, explanation, suspicion};
 use crate::fencing::executor::has_automatic_on;
 use crate::fencing::inquiry::agent;
 use crate::fencing::{Survival, outlook};
@@ -58,12 +58,11 @@ impl Fencing {
     ) -> Option<Remains> {
         let mut record = self.history.get(operation).cloned()?;
         let survivor = survivor.filter(|_| cx.has(Feature::FalseFencingIsNoProof));
-        let mut watch = None;
-        if let Some(Survivor { boot, lingers, .. }) = survivor.clone() {
-            record.survival = Some(if lingers { Survival::Open } else { Survival::Lasting });
-            watch = lingers.then(|| Watch::begin(from, boot, &self.scene(cx)));
+        if let Some(it) = &survivor {
+            record.survival = Some(if it.lingers { Survival::Open } else { Survival::Lasting });
         }
-        let text = self.note_survivor(record, watch, execution, cx);
+        let boot = survivor.as_ref().and_then(|it| it.boot.clone());
+        let text = self.note_survivor(record, (from, boot), survivor.as_ref(), execution, cx);
         if from != cx.config().id {
             cx.notice(Severity::Error, text);
         }
@@ -82,7 +81,8 @@ impl Fencing {
     /// The fencing counts after all, and its devices stay in use. Returns it if it proves the end of its target.
     pub fn on_late(&mut self, operation: &str, cx: &mut Context) -> Option<FenceRecord> {
         let known = self.history.get(operation).cloned()?;
-        let record = FenceRecord { survived: true, survival: Some(Survival::Brief), ..known };
+        let survival = if self.suspects.note_late_end(operation) { Survival::Reset } else { Survival::Brief };
+        let record = FenceRecord { survived: true, survival: Some(survival), ..known };
         if !self.history.take(&record) {
             return None;
         }
@@ -103,41 +103,60 @@ impl Fencing {
     ) {
         hellos.values().for_each(|hello| self.suspects.hear(hello));
         for told in hellos.values().flat_map(|hello| &hello.fencing) {
-            let is_heard = || hellos.values().any(|it| told.is_about(Some(&it.incarnation)));
-            if told.state != FenceState::Done
-                || !told.takes_down()
-                || told.merged_into.is_some()
-                || !is_heard()
-            {
+            let is_end = told.state == FenceState::Done && told.takes_down() && told.merged_into.is_none();
+            let Some(heard) = hellos.values().find(|it| is_end && told.is_about(Some(&it.incarnation)))
+            else {
                 continue;
-            }
+            };
             let is_news =
                 |known: &&FenceRecord| !known.survived && self.false_success(known, execution).is_some();
             if let Some(record) = self.history.get(&told.id).filter(is_news).cloned() {
-                let text = self.note_survivor(record, None, execution, cx);
+                let boot = heard.proofs.as_ref().and_then(|it| it.boot.clone());
+                let text = self.note_survivor(record, (heard.id, boot), None, execution, cx);
                 cx.notice(Severity::Error, text);
             }
         }
     }
 
-    /// Returns the report.
+    /// `objection`: what the target has said, unless it has only joined again. Returns the report.
     fn note_survivor(
         &mut self,
         record: FenceRecord,
-        watch: Option<Watch>,
+        (host, boot): (NodeId, Option<String>),
+        objection: Option<&Survivor>,
         execution: &Execution,
         cx: &Context,
     ) -> String {
         self.history.take(&FenceRecord { survived: true, ..record.clone() });
         let (target, devices) = (&record.target, record.devices.join(", "));
         if let Some(failure) = self.false_success(&record, execution) {
+            let (grace, needed) =
+                (self.grace(&record, &failure, cx), self.time_for_proof(&record, &failure, cx));
+            let begin = |time| Watch::begin(host, boot.clone(), time, &self.scene(cx));
+            let watch = objection.filter(|it| it.lingers).map(|_| begin(grace));
+            let is_proven = |it: &Survivor| {
+                it.has_outlasted && grace == needed && self.suspects.was_always_heard(&record.id)
+            };
+            let proof = match objection {
+                _ if !cx.has(Feature::SuspectedDevices) || objection.is_some_and(is_proven) => Proof::Given,
+                Some(it) if !it.lingers => Proof::Missing,
+                _ => Proof::Awaited(begin(needed)),
+            };
             let text = match watch {
                 Some(_) => format!(
                     "{devices} reported success, but {target} is still running: waiting for it to go down"
                 ),
-                None => explanation(target, &failure.devices.join(" and ")),
+                None if proof == Proof::Given => explanation(target, &failure.devices.join(" and ")),
+                None => suspicion(target, &failure.devices.join(" and ")),
             };
-            self.suspects.add(&record.id, failure, cx.view().quorate, watch);
+            self.suspects.add(
+                &record.id,
+                failure,
+                cx.view().quorate,
+                watch,
+                proof,
+                objection.is_some_and(|it| it.resets_itself),
+            );
             match record.survival {
                 Some(_) => text,
                 None => format!("{text}. Resources that were recovered elsewhere may have run twice"),
@@ -160,6 +179,17 @@ impl Fencing {
         FalseSuccess::of(&record.target, record.seconds(), used, all).filter(|_| !record.devices_changed)
     }
 
+    /// What this fencing leaves out beside the distrusted devices: those whose proven failure is not stored yet, and all
+    /// suspected ones while the target is known to be running without a daemon that could object.
+    pub(super) fn devices_to_skip(&self, record: &FenceRecord, cx: &Context) -> BTreeSet<String> {
+        let is_running = self.false_fencing(&record.target, cx).is_some();
+        let known = self.suspects.devices(&record.target).map(|(id, is_proven)| (id.clone(), is_proven));
+        let all = known.chain(self.devices().suspected(&record.target).into_iter().map(|id| (id, false)));
+        all.filter(|(_, is_proven)| record.client != TEST_CLIENT && (*is_proven || is_running))
+            .map(|it| it.0)
+            .collect()
+    }
+
     /// The change that stores the oldest false success. If the target is still away and other devices can fence it, it also
     /// becomes unclean again, so that they do.
     ///
@@ -168,13 +198,16 @@ impl Fencing {
     pub fn distrust_change(&self, cx: &Context) -> Option<Edit> {
         let all = self.devices();
         let may_fence = || cx.view().quorate || cx.options().no_quorum_policy == NoQuorumPolicy::Ignore;
-        let mut due = self.suspects.false_successes().filter(|(_, had_quorum)| *had_quorum || may_fence());
-        let (failure, value) = due.find_map(|(it, _)| Some((it, it.attribute(all)?)))?;
+        let mut due = self.suspects.false_successes().filter(|(.., had_quorum)| *had_quorum || may_fence());
+        let (failure, name, value) =
+            due.find_map(|(it, name, _)| Some((it, name, it.attribute(name, all)?)))?;
         let target = &failure.target;
-        let mut edits = vec![cx.store.permanent_attribute(target, DISTRUSTED, Some(&value)).ok()?];
+        let mut edits = vec![cx.store.permanent_attribute(target, name, Some(&value)).ok()?];
         let has_other_way = self.can_fence_without(target, &failure.devices, cx);
         let latest = self.records().iter().rfind(|it| it.target == *target && it.merged_into.is_none());
-        let is_unfenced = latest.is_some_and(|it| it.survived && self.scene(cx).is_about_latest_run(it));
+        let is_unfenced = latest.is_some_and(|it| {
+            it.survived && it.survival != Some(Survival::Reset) && self.scene(cx).is_about_latest_run(it)
+        });
         if cx.options().fencing_enabled && has_other_way && is_unfenced && cx.members().id(target).is_none() {
             edits.extend(cx.replica().node_id(target).map(|id| states::unclean(id, target)));
         }
@@ -185,7 +218,8 @@ impl Fencing {
         let members: Vec<String> = cx.members().all().map(|it| it.name().to_owned()).collect();
         let watchdog = cx.options().fencing_watchdog_timeout != 0;
         let mut ways = outlook::of_node(self.devices(), target, &members, watchdog).ways.into_iter();
-        ways.any(|way| way.devices.iter().all(|id| !devices.contains(id)))
+        let suspected = self.devices().suspected(target);
+        ways.any(|way| way.devices.iter().all(|id| !devices.contains(id) && !suspected.contains(id)))
     }
 
     /// The false fencing of an absent node that has not been back, fenced or confirmed since.

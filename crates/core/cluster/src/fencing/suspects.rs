@@ -1,16 +1,14 @@
 //! Fence devices whose target was heard after their success, until the DC has distrusted or cleared them (rules 4.58.5, 4.58.6).
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 
 use super::lingering::GRACE;
 use super::scene::Scene;
 use crate::fencing::devices::Devices;
-use crate::fencing::distrust::{FalseSuccess, TEST_CLIENT};
+use crate::fencing::distrust::{DISTRUSTED, FalseSuccess, SUSPECTED};
 use crate::fencing::{FenceHistory, Survival};
 use crate::join::Hello;
-use crate::{FenceRecord, NodeId, NodeName};
+use crate::{NodeId, NodeName};
 
 /// Milliseconds to notice a lost host, beside Corosync's timeouts.
 const MARGIN: u64 = 5000;
@@ -32,6 +30,17 @@ struct Suspect {
     /// Whether this node had quorum when it learned of it.
     had_quorum: bool,
     state: State,
+    proof: Proof,
+    resets_itself: bool,
+}
+
+/// Whether the devices are known not to work.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Proof {
+    Missing,
+    /// The target has been heard without a break so far.
+    Awaited(Watch),
+    Given,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,13 +60,24 @@ pub struct Watch {
     /// The hosts of the view in which it was heard.
     hosts: Vec<NodeId>,
     until: u64,
+    /// If it is lost later, it has outlived [`GRACE`], and may only be cut off.
+    counts_until: u64,
 }
 
 impl Watch {
     /// The survivor itself says when its time is over, unless it hangs or dies.
-    pub fn begin(host: NodeId, boot: Option<String>, scene: &Scene<'_>) -> Watch {
-        let detection = MARGIN + scene.hearing.times().map_or(0, |times| times.timeout());
-        Watch { host, boot, hosts: scene.view.hosts.clone(), until: scene.now.monotonic + GRACE + detection }
+    pub fn begin(host: NodeId, boot: Option<String>, time: u64, scene: &Scene<'_>) -> Watch {
+        let noticed = scene.now.monotonic + scene.hearing.times().map_or(0, |times| times.timeout());
+        let until = noticed + time + MARGIN;
+        let counts_until = if time > GRACE { noticed + GRACE } else { until };
+        Watch { host, boot, hosts: scene.view.hosts.clone(), until, counts_until }
+    }
+
+    /// `None` if the hello is of another host.
+    fn has_rebooted(&self, hello: &Hello) -> Option<bool> {
+        let boot = hello.proofs.as_ref().and_then(|it| it.boot.as_ref());
+        (self.host == hello.id)
+            .then(|| boot.zip(self.boot.as_ref()).is_some_and(|(now, before)| now != before))
     }
 
     /// Whether the host has gone down; `None` while that is open.
@@ -71,37 +91,69 @@ impl Watch {
         let fell_silent = !reports_silence || scene.hearing.silent_since(self.host).is_some();
         // otherwise it may be this node that is cut off
         let is_alone = scene.view.quorate || self.hosts.iter().all(|id| *id == self.host || is_there(id));
-        Some(fell_silent && is_alone)
+        Some(fell_silent && is_alone && scene.now.monotonic <= self.counts_until)
     }
 }
 
 impl Suspect {
+    /// The node attribute that has to list it.
+    fn attribute(&self) -> &'static str {
+        if self.proof == Proof::Given { DISTRUSTED } else { SUSPECTED }
+    }
+
     fn decide(&mut self, went_down: bool) {
         self.state = if went_down { State::WentDown { is_reported: false } } else { State::KeptRunning };
     }
 }
 
 impl Suspects {
-    /// Without a `watch`, the devices are distrusted at once.
-    pub fn add(&mut self, operation: &str, failure: FalseSuccess, had_quorum: bool, watch: Option<Watch>) {
+    /// Without a `watch`, the failure is stored at once.
+    pub fn add(
+        &mut self,
+        operation: &str,
+        failure: FalseSuccess,
+        had_quorum: bool,
+        watch: Option<Watch>,
+        proof: Proof,
+        resets_itself: bool,
+    ) {
         self.all.retain(|it| it.operation != operation);
         let state = watch.map_or(State::KeptRunning, State::Watched);
-        self.all.push(Suspect { operation: operation.to_owned(), failure, had_quorum, state });
+        self.all.push(Suspect {
+            operation: operation.to_owned(),
+            failure,
+            had_quorum,
+            state,
+            proof,
+            resets_itself,
+        });
     }
 
-    /// Forgets the devices that are distrusted now, or were changed.
+    /// Whether the target of this operation has been heard without a break.
+    pub fn was_always_heard(&self, operation: &str) -> bool {
+        self.all.iter().any(|it| it.operation == operation && it.proof != Proof::Missing)
+    }
+
+    /// The target has gone down. Returns whether it may have done so by itself, which leaves its devices suspected.
+    pub fn note_late_end(&mut self, operation: &str) -> bool {
+        let suspect = self.all.iter_mut().find(|it| it.operation == operation && it.resets_itself);
+        suspect.map(|it| (it.state, it.proof) = (State::KeptRunning, Proof::Missing)).is_some()
+    }
+
+    /// Forgets the failures that are stored now, or whose devices were changed.
     pub fn forget_settled(&mut self, devices: &Devices) {
-        self.all.retain(|it| it.failure.attribute(devices).is_some());
+        self.all.retain(|it| match it.proof {
+            Proof::Awaited(_) => it.failure.is_current(devices),
+            _ => it.failure.attribute(it.attribute(), devices).is_some(),
+        });
     }
 
-    /// The devices that this fencing leaves out, although they are not distrusted yet.
-    pub fn skipped(&self, record: &FenceRecord) -> BTreeSet<String> {
-        let is_meant = |it: &&Suspect| {
-            it.failure.target == record.target
-                && record.client != TEST_CLIENT
-                && !matches!(it.state, State::WentDown { .. })
-        };
-        self.all.iter().filter(is_meant).flat_map(|it| it.failure.devices.clone()).collect()
+    /// The devices that have left this node running, stored or not, each with whether it is proven not to work.
+    pub fn devices<'a>(&'a self, target: &'a NodeName) -> impl Iterator<Item = (&'a String, bool)> {
+        let is_meant =
+            move |it: &&Suspect| it.failure.target == *target && !matches!(it.state, State::WentDown { .. });
+        let all = self.all.iter().filter(is_meant);
+        all.flat_map(|it| it.failure.devices.iter().map(|id| (id, it.proof == Proof::Given)))
     }
 
     /// The targets that may still go down, each with the end of that wait.
@@ -118,6 +170,11 @@ impl Suspects {
         self.all
             .retain(|it| history.get(&it.operation).is_none_or(|it| it.survival != Some(Survival::Brief)));
         for suspect in &mut self.all {
+            match &suspect.proof {
+                Proof::Awaited(it) if !scene.view.hosts.contains(&it.host) => suspect.proof = Proof::Missing,
+                Proof::Awaited(it) if it.until <= scene.now.monotonic => suspect.proof = Proof::Given,
+                _ => {}
+            }
             let State::Watched(watch) = &suspect.state else { continue };
             // it would go down because of the other one
             let is_overtaken =
@@ -130,11 +187,12 @@ impl Suspects {
     /// A host can reboot faster than the membership notices.
     pub fn hear(&mut self, hello: &Hello) {
         for suspect in &mut self.all {
+            if matches!(&suspect.proof, Proof::Awaited(it) if it.has_rebooted(hello) == Some(true)) {
+                suspect.proof = Proof::Missing;
+            }
             if let State::Watched(watch) = &suspect.state
-                && watch.host == hello.id
+                && let Some(has_rebooted) = watch.has_rebooted(hello)
             {
-                let boot = hello.proofs.as_ref().and_then(|it| it.boot.as_ref());
-                let has_rebooted = boot.zip(watch.boot.as_ref()).is_some_and(|(now, before)| now != before);
                 suspect.decide(has_rebooted);
             }
         }
@@ -150,9 +208,12 @@ impl Suspects {
         self.all.iter_mut().filter(is_new).map(report).collect()
     }
 
-    /// Those to be distrusted, oldest first, each with whether this node had quorum when it learned of it.
-    pub fn false_successes(&self) -> impl Iterator<Item = (&FalseSuccess, bool)> {
-        self.all.iter().filter(|it| it.state == State::KeptRunning).map(|it| (&it.failure, it.had_quorum))
+    /// Those to be stored, oldest first, each with its attribute and whether this node had quorum when it learned of it.
+    pub fn false_successes(&self) -> impl Iterator<Item = (&FalseSuccess, &'static str, bool)> {
+        self.all
+            .iter()
+            .filter(|it| it.state == State::KeptRunning)
+            .map(|it| (&it.failure, it.attribute(), it.had_quorum))
     }
 
     /// A member was reported as fenced, and its daemon is still in the view.
@@ -165,6 +226,14 @@ impl Suspects {
     }
 
     pub fn next_deadline(&self) -> Option<u64> {
-        self.watched().map(|(_, until)| until).chain(self.unheard.iter().map(|(_, until)| *until)).min()
+        let proofs = self
+            .all
+            .iter()
+            .filter_map(|it| if let Proof::Awaited(it) = &it.proof { Some(it.until) } else { None });
+        self.watched()
+            .map(|(_, until)| until)
+            .chain(proofs)
+            .chain(self.unheard.iter().map(|(_, until)| *until))
+            .min()
     }
 }

@@ -31,6 +31,24 @@ impl<'a> Agreement<'a> {
         last_quorum_round(self.accepted()) + u64::from(self.dc.quorate)
     }
 
+    /// What the members bring to the interlock, by their ids.
+    pub fn summaries(&self) -> BTreeMap<u32, interlock::Summary> {
+        let summary = |hello: &Hello| {
+            let mut summary = hello.proofs.clone()?;
+            // an older member would not restore them
+            summary.closed.take_if(|_| !self.has(Feature::SavedClusterState));
+            let is_seen = |id: &NodeId| {
+                let mut runs = self.accepted().filter_map(|it| it.runs.get(id));
+                runs.any(|run| Some(run) != hello.runs.get(id))
+            };
+            let nodes = self.dc.peers.iter().map(|it| it.id);
+            let doubted = nodes.filter(|id| !self.has(Feature::ConfirmationsWithoutQuorum) || is_seen(id));
+            doubted.for_each(|id| summary.doubt_confirmation(id.0));
+            Some((hello.id.0, summary))
+        };
+        self.accepted().filter_map(summary).collect()
+    }
+
     /// The absent nodes that the interlock knows as fenced or left. One that has survived its fencing may be fenced again.
     pub fn closed_nodes(&self) -> BTreeSet<NodeId> {
         // a resource that requires only quorum can have started in a later round, which needs no trust
@@ -41,7 +59,8 @@ impl<'a> Agreement<'a> {
         if !self.has(Feature::RememberedEnds) || is_outdated {
             return BTreeSet::new();
         }
-        let summaries = self.accepted().filter_map(|it| Some((it.id.0, it.proofs.as_ref()?))).collect();
+        let summaries = self.summaries();
+        let summaries = summaries.iter().map(|(id, it)| (*id, it)).collect();
         let has_survived = |id: &NodeId| {
             self.accepted()
                 .any(|hello| hello.fencing.iter().any(|it| it.survived && it.is_about(hello.runs.get(id))))

@@ -68,6 +68,10 @@ impl Node {
         {
             self.dc.trigger(Trigger::NoFenceDevice(record.target.clone()), None, &mut self.cx);
         }
+        if news && self.fencing.is_left_to_interlock(&record, self.admission.gate(), &self.cx) {
+            self.note_node_down(&record.target, record.seconds());
+            self.dc.trigger(Trigger::NoFenceDevice(record.target.clone()), None, &mut self.cx);
+        }
         if let Some(id) = target {
             // what that run still said before it died is void for everybody from here on
             self.cx.membership.remove_member(id);

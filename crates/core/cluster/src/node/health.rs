@@ -21,7 +21,7 @@ pub enum Health {
 }
 
 /// Derives [`Health`], cheaply enough to be used after every step.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct HealthCheck {
     /// The CIB version and event count at the last evaluation.
     evaluated: Option<(Version, u64)>,

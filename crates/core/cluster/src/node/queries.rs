@@ -89,7 +89,7 @@ impl Node {
     /// Whether the watchdog may be fed (rule 4.60.3).
     #[must_use]
     pub fn is_healthy(&self) -> bool {
-        self.watchdog.is_healthy(&self.fencing, &self.cx)
+        self.fencing.lingers_until().is_none() && self.watchdog.is_healthy(&self.fencing, &self.cx)
     }
 
     /// For a node that has ended with this code.

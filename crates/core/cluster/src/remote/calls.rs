@@ -406,6 +406,7 @@ pub fn status(name: String, membership: &Document, history: Option<&Document>) -
         failover: None,
         problems: Vec::new(),
         problem_subjects: Vec::new(),
+        unprobed: Vec::new(),
         refusals: Vec::new(),
         waits: Vec::new(),
         fencing_loops: Vec::new(),

@@ -37,7 +37,7 @@ fn refusal(client: &Client, request: &Request, cx: &Context) -> Option<String> {
 }
 
 fn is_reserved(name: &str) -> bool {
-    let own = [DISCARDED, cib::fencing::DISTRUSTED, cib::fencing::WATCHDOG_DISARMED];
+    let own = [DISCARDED, cib::fencing::DISTRUSTED, cib::fencing::SUSPECTED, cib::fencing::WATCHDOG_DISARMED];
     name.starts_with("systole-") || own.contains(&name) || PROBLEMS.contains(&name)
 }
 

@@ -86,6 +86,7 @@ impl Status {
             recurring: execution.executor().recurring(),
             problems,
             problem_subjects: [repeats, survivors].concat(),
+            unprobed: admission.unprobed(cx),
             waits,
             refusals: admission.refusals().to_vec(),
         }

@@ -34,6 +34,11 @@ impl Summary {
         self.is_trusted
     }
 
+    /// K10: a member has seen this node, perhaps after its confirmation. That end then needs witnesses like any other.
+    pub fn doubt_confirmation(&mut self, node: u32) {
+        doubt_confirmation(&mut self.table, &mut self.ends, node);
+    }
+
     /// Whether it counts on a storage fencing of this node, or would once a pending fencing ends.
     fn may_have_cut_off(&self, node: &Host) -> bool {
         self.table.hosts.get(node).is_some_and(|it| it.is_cut_off)
@@ -52,6 +57,11 @@ impl Summary {
             closed.chain(recalled).filter_map(|it| if let Host::Node(id) = it { Some(*id) } else { None });
         ids.filter(|id| !summaries.contains_key(id)).collect()
     }
+}
+
+fn doubt_confirmation(table: &mut Table, ends: &mut Ends, node: u32) {
+    let host = &Host::Node(node);
+    table.hosts.get_mut(host).into_iter().chain(ends.record_mut(host)).for_each(|it| it.is_confirmed = false);
 }
 
 /// What the trusted members know together, if there are any.
@@ -79,12 +89,9 @@ impl Gate {
     /// K6: the round is over for the member `own`. Other nodes may have obeyed orders that it did not hear.
     ///
     /// `is_leaving`: it has asked to leave, so the others may have closed it without its knowledge. `number`: that of its last
-    /// round with quorum; with 0 it remembers no ends.
+    /// round with quorum; with 0 it remembers only confirmations.
     pub fn end_round(&mut self, own: u32, is_leaving: bool, number: u64) -> Summary {
-        if number > 0 {
-            self.ends.remember(&self.table, own);
-            self.ends.note_number(own, number);
-        }
+        self.ends.remember(&self.table, own, number);
         self.trusted.retain(|id| *id == own && !is_leaving);
         self.members.clear();
         self.confirmed.clear();
@@ -142,6 +149,7 @@ impl Gate {
             record.merge(&own, |others, own| own.or(others.without_proofs()));
             (record.boot, record.is_off, record.is_cut_off) = (summary.boot.clone(), false, false);
             (record.number, record.revoked, record.has_left) = (summary.number, own.revoked, false);
+            (record.unprobed, record.is_confirmed) = (own.unprobed, false);
         }
         // K11: the daemon that has fenced it may not have seen this round end
         let has_survived = |id: &u32| {
@@ -157,6 +165,11 @@ impl Gate {
             |id: &u32| table.hosts.get(&Host::Node(*id)).is_some_and(|it| it.standing == Standing::Unseen);
         let pending = inventory.without_daemon.iter().copied().filter(is_unseen).collect();
         Gate { members, trusted, confirmed: BTreeSet::new(), pending, table, ends, number }
+    }
+
+    /// K10, before a hello: this node is in the membership. The others may see the end of that round, and this daemon not.
+    pub fn note_seen(&mut self, node: u32) {
+        doubt_confirmation(&mut self.table, &mut self.ends, node);
     }
 
     /// K10: a member has spoken in this round, or is ordered to leave it, so it has the round's number.

@@ -59,6 +59,9 @@ pub enum Event {
     },
     Acknowledged(u8),
     Left(u8),
+    Seen(Set),
+    MaintenanceEnded,
+    InheritedProof(u8),
     Ordered(u8, Job),
     Finished(u8, Job, Outcome),
 }
@@ -219,6 +222,15 @@ impl Gates {
                 daemon.acknowledge(member.into(), 0);
                 reaction.released = daemon.take_acknowledged(own.into(), true, policy);
             }
+            Event::Seen(nodes) => each(nodes).for_each(|it| daemon.gate_mut().note_seen(it.into())),
+            Event::MaintenanceEnded => {
+                let mut hosts = Vec::from_iter(policy.hosts().map(|it| self.host(it)));
+                hosts.retain(|it| !daemon.gate().is_closed(it));
+                daemon.revoke(RESOURCES[0], &Vec::from_iter(&hosts), Role::Promoted);
+            }
+            Event::InheritedProof(node) => {
+                daemon.gate_mut().inherit_proof(RESOURCES[0], &self.host(node), policy)
+            }
             Event::Left(node) => {
                 daemon.gate_mut().note_heard(node.into());
                 daemon
@@ -248,12 +260,18 @@ impl Gates {
                 }
             },
             Event::Finished(slot, job, outcome) => match self.order(&name(slot, job), job) {
-                Some(order) => daemon.gate_mut().finished(order.id, order.resource, &order.host, outcome),
+                Some(order) => {
+                    daemon.gate_mut().finished(order.id, order.resource, &order.host, outcome);
+                    daemon.gate_mut().keep_proof(order.resource, &order.host);
+                }
                 None => {
                     if policy.storage {
                         daemon.gate_mut().note_survivors(&name(slot, job), &self.host(job.on));
                     }
                     daemon.gate_mut().fencing_finished(&name(slot, job), outcome == Outcome::Succeeded);
+                    if job.kind == Kind::Confirm && policy.lasting {
+                        daemon.gate_mut().keep_confirmation(&self.host(job.on));
+                    }
                 }
             },
         }

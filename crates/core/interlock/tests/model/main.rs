@@ -16,7 +16,15 @@ const MIGRATING: Setup = Setup { migrate: true, ..TWO };
 /// Clusters with too many states to visit them all.
 const REMOTE: Setup = Setup { remotes: 1, pending: 3, ..TWO };
 const THREE: Setup = Setup { nodes: 3, pending: 3, ..TWO };
-const LARGE: [Setup; 24] = [
+const CONFIRMED: Setup = Setup { confirmations: true, lasting: true, numbers: true, ..THREE };
+const LARGE: [Setup; 31] = [
+    Setup { failures: true, restarts: true, numbers: true, all_results: true, ..THREE },
+    Setup { failures: true, migrate: true, remotes: 1, ..THREE },
+    Setup { failures: true, migrate: true, pending: 3, ..TWO },
+    Setup { failures: true, roles: true, all_results: true, ..THREE },
+    CONFIRMED,
+    Setup { nodes: 5, ..CONFIRMED },
+    Setup { restarts: true, migrate: true, boots: true, ..CONFIRMED },
     Setup { numbers: true, restarts: true, migrate: true, pending: 3, ..TWO },
     Setup { numbers: true, storage: true, restarts: true, all_results: true, pending: 3, ..TWO },
     Setup { numbers: true, ..THREE },
@@ -92,6 +100,20 @@ fn two_nodes_with_remembered_ends_in_all_states() {
     holds_in_all_states(Setup { numbers: true, ..TWO });
 }
 
+#[test]
+#[ignore = "takes long: cargo xtask soak runs it"]
+fn two_nodes_with_failed_probes_and_fencings_in_all_runs_of_16_steps() {
+    let states =
+        within_steps(Setup { failures: true, ..TWO }, 16).unwrap_or_else(|found| panic!("{found:?}"));
+    assert!(states > 10_000, "only {states} states");
+}
+
+#[test]
+#[ignore = "takes long: cargo xtask soak runs it"]
+fn two_nodes_with_confirmations_in_all_states() {
+    holds_in_all_states(Setup { confirmations: true, lasting: true, ..TWO });
+}
+
 /// It has more states than a search can hold. Without a part of K11, two copies take up to 20 steps.
 #[test]
 #[ignore = "takes long: cargo xtask soak runs it"]
@@ -116,6 +138,8 @@ fn each_assumption_is_needed() {
         exhaustive(Setup { broken: Broken::RingChangeIgnored, restarts: true, ..TWO }),
         random_runs(Setup { broken: Broken::NumberIsNotStored, numbers: true, ..THREE }, 3000),
         exhaustive(Setup { broken: Broken::UnfencingIgnored, storage: true, ..TWO }),
+        random_runs(Setup { broken: Broken::ProofIsInvented, failures: true, ..THREE }, 3000),
+        random_runs(Setup { broken: Broken::SightingIgnored, ..CONFIRMED }, 3000),
     ];
     let problems = found.map(|finding| finding.map_err(|(problem, _)| problem));
     assert!(problems.iter().all(|it| *it == Err(Problem::DoubleStart)), "{problems:?}");

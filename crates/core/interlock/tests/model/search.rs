@@ -139,11 +139,11 @@ fn group(step: Step) -> usize {
         Step::PowerCycle(_) | Step::DaemonRestarts(_) | Step::Leaves(_) => 2,
         Step::StopsHearing(_) => 3,
         Step::Order(job) if matches!(job.kind, Kind::Fence | Kind::Confirm) => 4,
-        Step::Ends { .. } | Step::Agent { works: false, .. } => 5,
+        Step::MaintenanceEnds(_) | Step::Ends { .. } | Step::Agent { works: false, .. } => 5,
         Step::Agent { .. } => 6,
         Step::Order(job) if job.kind.is_gated() => 7,
         Step::Order(_) => 8,
         Step::Confirms(_) | Step::Acknowledges { .. } | Step::Speaks(_) | Step::Unfences(_) => 9,
-        Step::Happens(_) | Step::Reported(_) => 10,
+        Step::Fails(_) | Step::Happens(_) | Step::Reported(_) => 10,
     }
 }

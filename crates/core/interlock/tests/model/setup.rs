@@ -20,6 +20,10 @@ pub enum Broken {
     RingChangeIgnored,
     NumberIsNotStored,
     UnfencingIgnored,
+    /// A confirmation outlasts a join round with its host that does not end.
+    SightingIgnored,
+    /// Any probe that fails counts as an additional one.
+    ProofIsInvented,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -42,6 +46,8 @@ pub struct Setup {
     pub boots: bool,
     /// An administrator confirms that hosts are off.
     pub confirmations: bool,
+    /// Those need no witnesses, and the administrator keeps the host off while another daemon is missing.
+    pub lasting: bool,
     /// Hosts are in the membership without a daemon, and daemons save the closed nodes.
     pub restarts: bool,
     /// The service is neither started nor probed on the last cluster node.
@@ -50,6 +56,8 @@ pub struct Setup {
     pub numbers: bool,
     /// Fencing only cuts a host off from the storage, and a node unfences itself while the service does not run there.
     pub storage: bool,
+    /// Maintenances end, daemons inherit proofs, and probes and fencings can fail.
+    pub failures: bool,
     pub broken: Broken,
 }
 
@@ -65,10 +73,12 @@ impl Setup {
         all_results: false,
         boots: false,
         confirmations: false,
+        lasting: false,
         restarts: false,
         quorum_node: false,
         numbers: false,
         storage: false,
+        failures: false,
         broken: Broken::Nothing,
     };
 

@@ -49,6 +49,8 @@ pub struct State {
     numbers: [u8; MAX_HOSTS],
     /// The hosts that are cut off from the storage.
     cut_off: Set,
+    /// The nodes whose checkpoints say that the service was stopped or not found, and that nothing is pending.
+    stopped: Set,
     /// Jobs whose results are yet to be delivered.
     slots: [Option<(Job, Option<Outcome>)>; 3],
 }
@@ -94,6 +96,9 @@ pub enum Step {
     Order(Job),
     Happens(u8),
     Reported(u8),
+    /// A probe or a fencing has no effect, and reports an error.
+    Fails(u8),
+    MaintenanceEnds(u8),
 }
 
 impl Kind {
@@ -127,6 +132,7 @@ impl World {
                 [Step::DaemonRestarts, Step::StopsHearing, Step::Leaves, Step::Confirms].map(|it| it(by)),
             );
             all.extend(setup.numbers.then_some(Step::Speaks(by)));
+            all.extend(setup.failures.then_some(Step::MaintenanceEnds(by)));
             all.extend(setup.storage.then_some(Step::Unfences(by)));
             all.extend((0..setup.nodes).map(|member| Step::Acknowledges { member, asker: by }));
             all.extend(setup.hosts().flat_map(|on| self.jobs(by, on)).map(Step::Order));
@@ -139,6 +145,7 @@ impl World {
             }
         }
         all.extend((0..setup.pending).flat_map(|slot| [Step::Happens(slot), Step::Reported(slot)]));
+        all.extend((0..setup.pending).filter(|_| setup.failures).map(Step::Fails));
         all
     }
 
@@ -210,6 +217,13 @@ impl World {
             }
             Step::Order(job) => self.order(s, job)?,
             Step::Happens(slot) => self.happen(s, slot)?,
+            Step::Fails(slot) => {
+                let (job, outcome) = s.slots[slot as usize].as_mut()?;
+                let is_idle = s.agents[job.resource as usize][job.on as usize].is_none();
+                need(outcome.is_none() && (job.kind == Kind::Fence || job.kind == Kind::Probe && is_idle))?;
+                *outcome = Some(Outcome::Failed);
+            }
+            Step::MaintenanceEnds(node) => self.deliver(s, s.rings[node as usize], Event::MaintenanceEnded),
             Step::Reported(slot) => {
                 let (job, outcome) = s.slots[slot as usize].take()?;
                 let ring = s.rings[job.by as usize];
@@ -316,15 +330,21 @@ impl World {
             self.restart(s, host);
             self.change_membership(s, 1 << host, 0);
             s.saved[host as usize] = 0;
+            s.stopped &= !(1 << host);
             s.boots ^= Set::from(self.setup.boots) << host;
         }
     }
 
     fn round(&mut self, s: &mut State, members: Set, complete: Set, bare: Set) -> Option<()> {
         need(each(bare).all(|node| s.gates[node as usize] == 0) && bare & s.off == 0)?;
+        let is_whole = (0..self.setup.nodes).all(|node| has(members, node) || s.gates[node as usize] == 0);
+        need(!self.setup.lasting || members & s.off == 0 || is_whole)?;
         s.off &= !members;
         let number = self.number_of_round(s, members, bare)?;
         self.change_membership(s, members | bare, members | bare);
+        if self.setup.lasting && self.setup.broken != Broken::SightingIgnored {
+            self.deliver(s, members, Event::Seen(members | bare));
+        }
         for node in each(members) {
             self.end_round(s, node, false);
             s.saved[node as usize] = self.gates.reopen(s.saved[node as usize], members);
@@ -339,6 +359,9 @@ impl World {
                 (self.gates.join(node, hellos, bare, number), complete);
             s.numbers[node as usize] = number;
         }
+        let stopped =
+            if self.setup.broken == Broken::ProofIsInvented { members } else { members & s.stopped };
+        each(stopped).for_each(|node| self.deliver(s, complete, Event::InheritedProof(node)));
         s.witnesses.iter_mut().filter(|it| **it & members != 0).for_each(|it| *it |= complete);
         Some(())
     }
@@ -372,6 +395,7 @@ impl World {
             None => self.deliver(s, ring, Event::Finished(UNREPORTED, job, Outcome::NoAnswer)),
         }
         if is_gated && !is_refused {
+            s.stopped &= !(1 << job.on);
             s.agents[job.resource as usize][job.on as usize] = Some(job.kind);
             s.queued[job.resource as usize] |= Set::from(decision == Some(Decision::Wait)) << job.on;
             let target = if let Kind::MigrateTo(target) = job.kind { target } else { job.on };
@@ -408,6 +432,9 @@ impl World {
             _ if has(s.active[job.resource as usize], job.on) => outcome = Outcome::Found(Role::Active),
             _ => {}
         }
+        if self.setup.failures && job.resource == SERVICE && matches!(job.kind, Kind::Stop | Kind::Probe) {
+            s.stopped = s.stopped & !(1 << job.on) | Set::from(outcome == Outcome::Succeeded) << job.on;
+        }
         s.slots[slot as usize] = Some((job, Some(outcome)));
         Some(())
     }
@@ -428,6 +455,7 @@ impl World {
     /// Two passes of stops on reachable hosts and fencings of absent nodes must be enough, only where the gate asks for them.
     fn recovers_with(&mut self, mut s: State, members: Set) -> bool {
         s.numbers.iter_mut().for_each(|it| *it = (*it).min(u8::MAX - 1));
+        s.off = 0;
         self.round(&mut s, members, members, 0);
         let (mut gate, count) = (s.gates[0], members.count_ones() as u8);
         for on in self.setup.hosts().chain(self.setup.hosts()) {

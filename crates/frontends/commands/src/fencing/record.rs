@@ -5,7 +5,7 @@ use api::Fencing;
 use change::{Change, Configuration};
 use cluster_types::fencing::WATCHDOG_DEVICE;
 use cluster_types::fencing::devices::Devices;
-use cluster_types::fencing::distrust::{DISTRUSTED, FalseSuccess, attribute_after_test};
+use cluster_types::fencing::distrust::{DISTRUSTED, FalseSuccess, SUSPECTED, attribute_after_test};
 pub use cluster_types::fencing::power::PROVEN;
 use cluster_types::fencing::power::{DIGEST_MARK, EARLY_CLIENT, is_current, tested_devices};
 pub use view::why::Unproven;
@@ -61,7 +61,7 @@ pub fn proven(
     history: &[Fencing],
 ) -> Result<Proof, Unproven> {
     let own = || history.iter().filter(|one| one.target.eq_ignore_ascii_case(node));
-    let distrusted = devices.distrusted(node);
+    let distrusted = devices.suspected(node);
     let is_trusted = |ids: &[String]| ids.iter().all(|id| !distrusted.contains(id));
     let stands = |proof: &Proof| {
         is_trusted(&tested_devices(&proof.to_value())) && !own().any(|one| one.survived && one.at == proof.at)
@@ -94,8 +94,10 @@ pub(super) fn keep(
     let proof = Proof::by(operation);
     let how = format!("{}{DIGEST_MARK}{}", proof.how, devices.digest(node, &operation.devices));
     let mut values = vec![(PROVEN.to_owned(), Proof { at: proof.at, how }.to_value())];
-    let lifted = attribute_after_test(node, &operation.devices, devices);
-    values.extend(lifted.map(|value| (DISTRUSTED.to_owned(), value)));
+    for name in [DISTRUSTED, SUSPECTED] {
+        let lifted = attribute_after_test(node, name, &operation.devices, devices);
+        values.extend(lifted.map(|value| (name.to_owned(), value)));
+    }
     set(session, node, values)?;
     Ok(proof)
 }
@@ -108,7 +110,8 @@ pub(super) fn distrust(
     devices: &Devices,
 ) -> Result<(), Problem> {
     let used = operation.devices.iter().filter_map(|id| devices.get(id));
-    let value = FalseSuccess::of(node, operation.at, used, devices).and_then(|it| it.attribute(devices));
+    let value =
+        FalseSuccess::of(node, operation.at, used, devices).and_then(|it| it.attribute(DISTRUSTED, devices));
     value.map_or(Ok(()), |value| set(session, node, vec![(DISTRUSTED.to_owned(), value)]))
 }
 

@@ -149,6 +149,10 @@ pub(super) fn status(status: NodeStatus, frame: Frame) -> api::Status {
         last_event: frame.last_event,
         plans: frame.plans,
         problems: frame.problems.into_iter().chain(status.problems).collect(),
+        unprobed: status.unprobed.into_iter().fold(Default::default(), |mut all, (node, resource)| {
+            all.entry(node.to_string()).or_default().push(resource);
+            all
+        }),
         problem_subjects: status.problem_subjects.into_iter().map(problem_subject).collect(),
         refusals: status.refusals.iter().map(|it| interlock_refusal(it, &status.waits)).collect(),
         waiting: status.waits.iter().map(wait).collect(),

@@ -1,7 +1,7 @@
 //! Each fencing answers a fault of its target, and each fault is answered once.
 //!
-//! The exceptions are those of `docs/fencing/guarantees.md`: a host of whose end nobody knows, a host that left while services may
-//! have run there, a migration that could have reached it, and a membership change during startup fencing.
+//! The exceptions are those of `docs/fencing/guarantees.md`: a host of whose end the DC cannot have heard, and a host that left
+//! while services ran there.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use cluster::{EventKind, ExecutionStatus, FenceRecord, FenceState, NodeId};
 use scheduler::model::{Model, Resource};
 
 use crate::invariants::copies::{pairs, primitives};
-use crate::invariants::{has_held, plan};
+use crate::invariants::{has_held, is_held, plan};
 use crate::world::{Host, World};
 
 /// How each violation of this invariant begins.
@@ -21,6 +21,9 @@ pub const FENCING: &str = "a fencing without a cause";
 
 /// The client of the fencings that the DC requests.
 const CLUSTER: &str = "systole";
+
+/// Milliseconds after which a device that has reported success is no longer merely late, with the shortest timeout.
+const LATEST_RESET: u64 = 10_000;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::invariants) struct Accounts {
@@ -31,21 +34,8 @@ pub(in crate::invariants) struct Accounts {
     /// Those whose targets had a fault when the DC sent them. If another result answers that fault before they are delivered,
     /// they have to be withdrawn; until then, this has the violation.
     crossed: BTreeMap<String, Option<String>>,
-    /// The incarnations that have been in an idle cluster with quorum, and have not asked to leave.
-    established: BTreeSet<(NodeId, u32)>,
-    /// From the start of the cluster until it is idle with quorum.
-    startup: Option<Startup>,
-    /// A service was told to migrate since the cluster was last idle.
-    has_migration: bool,
-    /// The same for the loss of a ticket with `loss-policy=fence`.
+    /// A ticket with `loss-policy=fence` was lost since the cluster was last idle.
     was_ticket_lost: bool,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Startup {
-    Begun,
-    Fencing,
-    MembershipChanged,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -64,6 +54,10 @@ struct Account {
     next_holders: Vec<String>,
     /// Its pending fencing will not count if it only cuts off storage: an unfencing may have undone it.
     is_overtaken: bool,
+    /// Since when it has been running after a device has reported its end.
+    survives_since: Option<u64>,
+    /// It has once done that for [`LATEST_RESET`].
+    has_useless_device: bool,
     /// The ids of its pending fencings.
     pending: BTreeSet<String>,
 }
@@ -75,9 +69,8 @@ struct End {
     run: u32,
     /// The incarnations of daemons that can have heard of it.
     witnesses: BTreeSet<(NodeId, u32)>,
-    /// Its witnesses have not had quorum, or have missed a round with it as the host has. So they cannot rule out that the host
-    /// has been in a later one.
-    is_behind: bool,
+    /// What ran there then, or did so as far as the cluster knew.
+    services: BTreeSet<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,35 +88,28 @@ impl End {
     fn new(how: How, world: &World, host: &str, witnesses: impl IntoIterator<Item = NodeId>) -> End {
         let run = world.hosts.get(&world.id(host)).map_or(0, |host| host.runs);
         let witnesses = BTreeSet::from_iter(witnesses.into_iter().map(|id| incarnation(world, id)));
-        let last_round = world.hosts.values().map(|it| it.quorum_round).max();
-        let involved = witnesses.iter().map(|(id, _)| *id).chain([world.id(host)]);
-        let has_missed =
-            involved.filter_map(|id| Some(world.hosts.get(&id)?.quorum_round)).max() < last_round;
-        let is_behind =
-            has_missed || !witnesses.iter().any(|(id, run)| world.hosts[id].quorate_run == Some(*run));
-        End { how, run, witnesses, is_behind }
+        End { how, run, witnesses, services: BTreeSet::new() }
     }
 
     fn of_leave(world: &World, host: &str, witnesses: Vec<NodeId>) -> End {
-        let cib = witnesses.first().and_then(|id| Some(world.hosts[id].node.as_ref()?.cib()));
-        // the history may show a service that has ended, and a host that does not answer probes may have any
-        let is_held = cib.is_some_and(|cib| {
+        let mut services = services_on(world, host);
+        // without monitors, the history may show a service that has ended
+        if let Some(cib) = witnesses.first().and_then(|id| Some(world.hosts[id].node.as_ref()?.cib())) {
             let model = plan(world, &cib).model;
-            let is_own = |node: &scheduler::model::NodeId| *model.nodes[*node].name == *host;
-            let is_possible = |it: &Resource| {
-                it.active_on.iter().any(is_own)
-                    || world.agents.is_broken(world.id(host), host, &it.configured_id, None)
-            };
-            has_held(&model) && model.resources.values().any(|it| it.is_primitive() && is_possible(it))
-        });
-        let has_services = world.services().any(|(name, active, _)| name == host && !active.is_empty());
-        End::new(
-            if is_held || has_services { How::LeftInMaintenance } else { How::Left },
-            world,
-            host,
-            witnesses,
-        )
+            let is_there = |it: &&Resource| it.active_on.iter().any(|node| *model.nodes[*node].name == *host);
+            let shown = model.resources.values().filter(|it| it.is_primitive()).filter(is_there);
+            services.extend(shown.filter(|_| has_held(&model)).map(|it| it.configured_id.to_string()));
+        }
+        let how = if services.is_empty() { How::Left } else { How::LeftInMaintenance };
+        End { services, ..End::new(how, world, host, witnesses) }
     }
+}
+
+/// With those of its guests.
+fn services_on(world: &World, host: &str) -> BTreeSet<String> {
+    let own = Vec::from_iter(world.services().filter(|it| it.0 == host).flat_map(|it| it.1));
+    let guests = world.remotes.values().filter(|it| it.launcher.as_ref().is_some_and(|it| own.contains(&it)));
+    guests.flat_map(|it| &it.active).chain(own.iter().copied()).map(|it| base_name(it).to_owned()).collect()
 }
 
 fn incarnation(world: &World, id: NodeId) -> (NodeId, u32) {
@@ -159,8 +145,17 @@ impl Accounts {
             .is_some_and(|it| it.how == How::Confirmed && is_known(it))
     }
 
-    pub fn has_left_in_maintenance(&self, host: &str) -> bool {
-        self.how(host) == Some(How::LeftInMaintenance)
+    /// Whether the service runs on the host, or did when that left the cluster.
+    pub fn was_left_on(&self, world: &World, resource: &str, host: &str) -> bool {
+        let end = self.hosts.get(host).and_then(|it| it.end.as_ref());
+        services_on(world, host)
+            .iter()
+            .chain(end.iter().flat_map(|it| &it.services))
+            .any(|it| it == base_name(resource))
+    }
+
+    pub fn has_useless_device(&self, host: &str) -> bool {
+        self.hosts.get(host).is_some_and(|it| it.has_useless_device)
     }
 
     pub fn has_survived(&self, host: &str) -> bool {
@@ -168,12 +163,15 @@ impl Accounts {
     }
 
     pub(super) fn look_for_faults(&mut self, world: &World) {
-        if daemons(world).next().is_none() || self.hosts.is_empty() {
-            self.startup = Some(Startup::Begun);
-        }
         let mut gone = Vec::new();
         for host in world.hosts.values() {
             let account = self.of(&host.name);
+            account.has_useless_device |=
+                account.survives_since.is_some_and(|it| it + LATEST_RESET <= world.time);
+            account.survives_since = world
+                .falsely_fenced
+                .contains(&host.name)
+                .then(|| account.survives_since.unwrap_or(world.time));
             account.former_end =
                 account.end.take_if(|end| end.run != host.runs).or(account.former_end.take());
             let has_left =
@@ -204,13 +202,8 @@ impl Accounts {
             _ => {}
         }
         match event {
-            EventKind::View { .. } if self.startup == Some(Startup::Fencing) => {
-                self.startup = Some(Startup::MembershipChanged);
-            }
             EventKind::ShutdownRequested { node, .. } => {
-                let leaver = incarnation(world, world.id(node));
-                self.established.remove(&leaver);
-                self.of(node).leaving = Some(leaver.1);
+                self.of(node).leaving = Some(incarnation(world, world.id(node)).1)
             }
             EventKind::Ended { .. } => {
                 let host = &world.hosts[&id];
@@ -218,7 +211,9 @@ impl Accounts {
                     host.powered && !host.active.is_empty() && !world.lacks_storage(&host.name);
                 let is_fenced =
                     |end: &&mut End| matches!(end.how, How::Fenced | How::Confirmed) && has_services;
-                self.of(&host.name).end.iter_mut().filter(is_fenced).for_each(|end| end.how = How::Survived);
+                self.of(&host.name).end.iter_mut().filter(is_fenced).for_each(|end| {
+                    (end.how, end.services) = (How::Survived, services_on(world, &host.name))
+                });
             }
             EventKind::CibChanged { .. } => {
                 self.was_ticket_lost |=
@@ -235,10 +230,6 @@ impl Accounts {
                     account.is_overtaken |= !account.pending.is_empty();
                 }
                 let members = || members.iter().map(|name| incarnation(world, world.id(name)));
-                // these start a cluster of their own, whatever runs behind a split
-                if members().all(|it| !self.established.contains(&it)) {
-                    self.startup.get_or_insert(Startup::Begun);
-                }
                 for end in self.hosts.values_mut().filter_map(|account| account.end.as_mut()) {
                     if members().any(|member| end.witnesses.contains(&member)) {
                         end.witnesses.insert(incarnation(world, id));
@@ -253,7 +244,6 @@ impl Accounts {
                 } else if world.remotes.contains_key(resource) && operation == "migrate_from" {
                     self.of(resource).next_holders = Vec::from_iter(node.clone());
                 }
-                self.has_migration |= operation == "migrate_to" && !world.remotes.contains_key(resource);
             }
             EventKind::OperationDone { node, resource, action, failed, .. } => {
                 if world.remotes.contains_key(resource) {
@@ -264,9 +254,6 @@ impl Accounts {
                 }
             }
             EventKind::FenceStarted(record) if record.takes_down() && record.client == CLUSTER => {
-                if self.startup == Some(Startup::Begun) {
-                    self.startup = Some(Startup::Fencing);
-                }
                 self.look_for_faults(world);
                 let violation =
                     self.started.insert(record.id.clone()).then(|| self.judge(world, id, record))??;
@@ -366,10 +353,7 @@ impl Accounts {
         {
             return None;
         }
-        let is_repeat_allowed = self.has_migration
-            || self.startup == Some(Startup::MembershipChanged)
-            || self.startup.is_some() && allows_migration(&cib);
-        let is_unknown = |end: &End| end.is_behind || !end.witnesses.contains(&incarnation(world, requester));
+        let is_unknown = |end: &End| !end.witnesses.contains(&incarnation(world, requester));
         let account = self.of(target);
         let problem = match &account.end {
             _ if account.has_fault => return None,
@@ -391,7 +375,7 @@ impl Accounts {
                 return None;
             }
             None => "has no fault",
-            Some(end) if is_repeat_allowed || is_unknown(end) => return None,
+            Some(end) if is_unknown(end) => return None,
             Some(End { how: How::LeftInMaintenance | How::Survived, .. }) => return None,
             Some(End { how: How::Left, .. }) => "has left cleanly",
             Some(End { how: How::Fenced | How::Confirmed, .. }) => "was fenced already",
@@ -401,18 +385,15 @@ impl Accounts {
     }
 
     /// A fault that the cluster has got over is not a cause for later fencings.
-    pub(super) fn when_idle(&mut self, world: &World, model: &Model<'_>, is_held: bool) {
-        let is_staying =
-            |it: &&Host| self.hosts.get(&it.name).is_none_or(|account| account.leaving != Some(it.runs));
-        let members = daemons(world).filter(|it| it.without_quorum_since.is_none()).filter(is_staying);
-        // a start of the cluster lasts until all nodes are present or fenced
-        let has_unclean = model.nodes.values().any(|node| node.unclean);
-        self.established.extend(members.filter(|_| !has_unclean).map(|it| (it.id, it.runs)));
-        if is_held || has_unclean {
-            return;
-        }
-        (self.startup, self.has_migration, self.was_ticket_lost) = (None, false, false);
-        for node in model.nodes.values().filter(|node| node.online) {
+    pub(super) fn when_idle(&mut self, model: &Model<'_>) {
+        let held = || model.resources.values().filter(|it| it.is_primitive() && is_held(model, it));
+        self.was_ticket_lost &= has_lost_ticket(model.cib);
+        // the failure of an unmanaged resource or connection is answered once it is managed again
+        let is_postponed =
+            |id, name: &str| held().any(|it| it.failed && it.active_on.contains(&id) || *it.id == *name);
+        for (_, node) in
+            model.nodes.iter().filter(|(id, it)| it.online && !it.unclean && !is_postponed(*id, &it.name))
+        {
             let account = self.of(&node.name);
             (account.has_fault, account.is_overtaken) = (false, false);
             account.next_holders.clear();
@@ -435,13 +416,6 @@ fn fences_on_failure(world: &World, id: NodeId, resource: &str) -> bool {
     let mut operations = own.flat_map(|(primitive, _)| primitive.operations.iter().flatten());
     operations.any(|it| it.attributes.get("on-fail") == Some("fence"))
         || pairs(&cib.configuration.op_defaults).any(|pair| pair == ("on-fail", "fence"))
-}
-
-fn allows_migration(cib: &Cib) -> bool {
-    let resources = primitives(&cib.configuration).into_iter().flat_map(|(_, lineage)| lineage);
-    let mut settings =
-        resources.map(|it| &it.meta).chain([&cib.configuration.rsc_defaults]).flat_map(|it| pairs(it));
-    settings.any(|(name, value)| name == "allow-migrate" && cib::value::is_true(Some(value)))
 }
 
 /// One that was never granted counts too.

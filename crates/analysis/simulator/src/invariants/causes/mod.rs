@@ -45,17 +45,6 @@ pub(super) fn learn(world: &mut World, id: NodeId, event: &Event) {
     });
 }
 
-impl Causes {
-    pub(in crate::invariants) fn stopped_in_a_loop(&self) -> Option<&str> {
-        self.stops.stopped_in_a_loop()
-    }
-
-    /// An administrator has removed the cause of such a loop, so its stops no longer count.
-    pub(crate) fn note_end_of_loop(&mut self) {
-        self.stops.forget_counts();
-    }
-}
-
 /// A node sends a message.
 pub(crate) fn on_message(world: &mut World, body: &Body) {
     if let Body::FenceStarted { record, .. } = body {
@@ -71,16 +60,13 @@ pub(crate) fn before_agent(world: &mut World, host: &str, run: &AgentRun) {
     update(world, |causes, world| causes.stops.judge(world, host, run));
 }
 
-/// The cluster has been idle for a while, so it has dealt with what happened before. In maintenance it has not.
+/// The cluster has been idle for a while, so it has dealt with what happened before, except for what is in maintenance.
 pub(super) fn when_idle(world: &mut World) {
     update(world, |causes, world| {
         let cib = world.quorate_node()?.cib();
         let model = super::plan(world, &cib).model;
-        let is_held = super::has_held(&model);
-        causes.fencings.when_idle(world, &model, is_held);
-        if !is_held {
-            causes.stops.close();
-        }
+        causes.fencings.when_idle(&model);
+        causes.stops.close(&model);
         causes.failed_stops.unanswered(world, &model)
     });
 }

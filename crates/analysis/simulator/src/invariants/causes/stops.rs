@@ -6,9 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::{AgentRun, EventKind, NodeId};
+use scheduler::model::Model;
 use xml::Document;
 
-use crate::invariants::{inherited, plan};
+use crate::invariants::{is_held, plan};
 use crate::world::World;
 
 /// How each violation of this invariant begins.
@@ -25,6 +26,8 @@ pub(super) struct Ledger {
     failed: BTreeSet<String>,
     /// Since the last cause, by resource, host and action.
     stops: BTreeMap<(String, String, String), usize>,
+    /// The resources for which an older cause still counts, because a maintenance has kept the cluster from acting on it.
+    postponed: BTreeSet<String>,
     /// The [`essence`] of each node's configuration.
     configurations: BTreeMap<NodeId, String>,
 }
@@ -55,20 +58,23 @@ fn runs(world: &World, resource: &str, host: &str, is_promoted: bool) -> bool {
 }
 
 impl Ledger {
-    pub fn close(&mut self) {
-        *self = Ledger { configurations: std::mem::take(&mut self.configurations), ..Ledger::default() };
-    }
-
-    /// A resource that was stopped far more often than any cause explains.
-    pub fn stopped_in_a_loop(&self) -> Option<&str> {
-        self.stops
-            .iter()
-            .find(|(_, count)| **count > 5 * MOST_STOPS)
-            .map(|((resource, ..), _)| resource.as_str())
-    }
-
-    pub fn forget_counts(&mut self) {
-        self.stops.clear();
+    pub fn close(&mut self, model: &Model<'_>) {
+        // a resource may be waiting to move to a node in maintenance
+        let is_kept_out = |it: &scheduler::model::Resource| {
+            model.nodes.iter().any(|(id, node)| node.maintenance && !it.active_on.contains(&id))
+        };
+        let primitives = model.resources.values().filter(|it| it.is_primitive());
+        let held = Vec::from_iter(
+            primitives.filter(|it| is_held(model, it) || is_kept_out(it)).map(|it| cib::base_name(&it.id)),
+        );
+        let has_cause = self.has_general_cause || !self.failed.is_empty();
+        let dependencies = scheduler::Dependencies::of(model);
+        let related = dependencies.dependents(dependencies.needed(held));
+        let postponed = related.into_iter().filter(|it| has_cause || self.postponed.contains(*it));
+        self.postponed = postponed.map(str::to_owned).collect();
+        // their stops go on being counted, so that a restart at each recheck shows
+        self.stops.retain(|(resource, ..), _| self.postponed.contains(cib::base_name(resource)));
+        (self.has_general_cause, self.failed) = Default::default();
     }
 
     /// True if the node's configuration has changed in more than maintenance.
@@ -117,6 +123,8 @@ impl Ledger {
     pub fn judge(&mut self, world: &World, host: &str, run: &AgentRun) -> Option<String> {
         let (resource, action) = (&run.resource, run.action.as_str());
         let key = |action: &str| (resource.clone(), host.to_owned(), action.to_owned());
+        // what it does now may displace any other service
+        self.has_general_cause |= action != "monitor" && self.postponed.contains(cib::base_name(resource));
         let problem = match action {
             "stop" | "demote" | "migrate_to" if runs(world, resource, host, action == "demote") => {
                 let count = self.stops.entry(key(action)).or_default();
@@ -134,12 +142,6 @@ impl Ledger {
             }
             _ => return None,
         };
-        let cib = world.quorate_node().map(cluster::Node::cib);
-        if cib.is_some_and(|cib| {
-            inherited::excused(&plan(world, &cib).model).contains(cib::base_name(resource))
-        }) {
-            return None;
-        }
         let action = if action == "start" { "restart" } else { action };
         Some(format!("{STOP}, {problem}: {action} of {resource} on {host}"))
     }

@@ -126,14 +126,12 @@ fn is_absent(world: &World, host: &str) -> bool {
         || !executors(world, host).into_iter().any(is_in_contact)
 }
 
-/// Whether each running daemon knows that the host has survived its last fencing. A host that is cut off while the others wait
-/// for it to go down looks like one that has.
+/// Whether each running daemon knows that the host has survived its last fencing.
 fn has_objected(world: &World, host: &str) -> bool {
     members(world).filter(|it| it.name != host).all(|member| {
-        let is_cut_off = world.bus.part(member.id) != world.bus.part(world.id(host));
         let mut records = member.node.iter().flat_map(|node| node.status().fencing);
         let last = records.rfind(|it| it.target == host && it.takes_down());
-        last.is_some_and(|it| it.survived && (it.is_false() || !is_cut_off))
+        last.is_some_and(|it| it.survived)
     })
 }
 

@@ -34,6 +34,13 @@ pub(in crate::scenario) enum Release {
 pub(in crate::scenario) enum HostEvent {
     Clock(String, i64),
     DiskFull(String, bool),
+    QuorumDevice {
+        works: bool,
+    },
+    SbdDisk {
+        node: String,
+        works: bool,
+    },
     Damage(String, Damage),
     PowerCycle(Vec<String>),
     Outage(Vec<String>, u64),
@@ -144,6 +151,16 @@ pub(super) fn devices(line: &mut Line<'_>) -> Parsed<Deed> {
     }
     line.expect("lag")?;
     Ok(Deed::Set(Condition::DevicesLag(line.time()?)))
+}
+
+const WORKS: [(&str, bool); 2] = [("fails", false), ("works", true)];
+
+pub(super) fn quorum_device(line: &mut Line<'_>) -> Parsed<Deed> {
+    Ok(Deed::Host(HostEvent::QuorumDevice { works: line.choice(&WORKS)? }))
+}
+
+pub(super) fn sbd_disk(line: &mut Line<'_>) -> Parsed<Deed> {
+    Ok(Deed::Host(HostEvent::SbdDisk { node: line.node()?, works: line.choice(&WORKS)? }))
 }
 
 pub(super) fn supplies(line: &mut Line<'_>) -> Parsed<Deed> {

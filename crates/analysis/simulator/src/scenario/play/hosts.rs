@@ -43,7 +43,11 @@ impl Player {
 
     /// The error says why the event is impossible at this moment.
     pub(super) fn strike(&mut self, event: &HostEvent) -> Result<(), String> {
-        if let HostEvent::Pause(node, _) | HostEvent::Escalate(node) | HostEvent::Count(node) = event {
+        if let HostEvent::Pause(node, _)
+        | HostEvent::Escalate(node)
+        | HostEvent::Count(node)
+        | HostEvent::SbdDisk { node, works: false } = event
+        {
             self.must_run(node)?;
         }
         let world = &mut self.world;
@@ -51,6 +55,18 @@ impl Player {
             HostEvent::Clock(node, error) => {
                 let id = world.id(node);
                 world.hosts.get_mut(&id).into_iter().for_each(|host| host.clock = *error);
+            }
+            HostEvent::QuorumDevice { works } => {
+                world.bus.voting.device.as_ref().ok_or("'quorum device' must come before 'start'")?;
+                world.bus.set_quorum_device(*works, world.time);
+            }
+            HostEvent::SbdDisk { node, works } => {
+                world.sbd.timeout.ok_or("'sbd TIME' must come before 'start'")?;
+                let id = world.id(node);
+                match works {
+                    true => _ = world.sbd.without_disk.remove(&id),
+                    false => _ = world.sbd.without_disk.entry(id).or_insert((world.time, Default::default())),
+                }
             }
             HostEvent::DiskFull(node, is_full) => world.set_disk_full(node, *is_full),
             HostEvent::Damage(node, damage) => self.damage(node, *damage)?,

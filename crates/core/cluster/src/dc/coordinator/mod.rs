@@ -235,7 +235,14 @@ impl Coordinator {
         }
         self.idle.take_due(now);
         let pending = overdue.iter().filter_map(|key| cx.history().operation_with_key(key));
-        pending.map(|(key, operation)| Effect::Send(Body::Results(vec![timed_out(key, operation)]))).collect()
+        let result = |(key, operation): (&InFlightKey, &InFlight)| {
+            let mut result = timed_out(key, operation);
+            let is_additional =
+                operation.entry.is_probe() && self.runners.iter().any(|it| it.is_for_proof(key));
+            result.recorded &= !(is_additional && cx.has(crate::Feature::FailedProbeKeepsProof));
+            Effect::Send(Body::Results(vec![result]))
+        };
+        pending.map(result).collect()
     }
 
     /// Asks for another plan if a set has finished.

@@ -376,6 +376,11 @@ impl Runner {
         !failed.is_empty()
     }
 
+    /// See [`crate::Job::is_for_proof`].
+    pub fn is_for_proof(&self, key: &InFlightKey) -> bool {
+        self.sent.get(key).is_some_and(|it| self.for_proofs.contains(&it.action))
+    }
+
     pub fn usage(&self, now: u64) -> Usage {
         let mut usage = Usage::default();
         for sent in self.sent.values() {
