@@ -67,9 +67,8 @@ fn holds_in_all_states(setup: Setup) {
 #[test]
 #[allow(clippy::disallowed_methods, reason = "a longer search is asked for by hand")]
 fn larger_clusters_in_random_runs() {
-    let runs = std::env::var("RUNS")
-        .map_or(test_data::sample::size(4, 20), |text| text.parse().expect("RUNS is a number"));
-    for setup in LARGE {
+    let runs = std::env::var("RUNS").map_or(20, |text| text.parse().expect("RUNS is a number"));
+    for setup in test_data::sample::every(5, LARGE) {
         let starts = random_runs(setup, runs).unwrap_or_else(|found| panic!("{setup:?}: {found:?}"));
         assert!(starts as u64 > runs, "{setup:?} admitted only {starts} operations");
     }

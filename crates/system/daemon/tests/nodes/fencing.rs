@@ -76,7 +76,9 @@ pub fn fence_devices_that_hang_fail_and_lie() {
     cluster.settle(&[1, 2, 3]);
     let mut client = cluster.client(1);
     let short = r#"<nvpair id="hang-t" name="pcmk_off_timeout" value="1s"/>"#;
-    let devices: String = [("hang", short), ("fail", ""), ("lie", ""), ("work", "")]
+    // its target keeps running for this long, to prove that the device does not work
+    let proof = r#"<nvpair id="lie-t" name="pcmk_off_timeout" value="10s"/>"#;
+    let devices: String = [("hang", short), ("fail", ""), ("lie", proof), ("work", "")]
         .iter()
         .map(|(mode, more)| device(&cluster, mode, more))
         .collect();
