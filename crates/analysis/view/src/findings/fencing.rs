@@ -9,7 +9,10 @@ use cluster_types::fencing::{distrust, outlook};
 use scheduler::limits::Limits;
 
 use super::{Cluster, Finding, NO_FENCING, Severity, UNTESTED, waivers};
+use crate::health::Health;
 use crate::why::{Cause, Manager, Remedy, Unproven};
+
+pub(super) const UNPROBED: u32 = 18;
 
 /// Why not every node can be fenced, a sentence each.
 pub fn gaps(configuration: &Configuration, cib: &Cib, now: Clock, manager: Manager) -> Vec<String> {
@@ -92,14 +95,21 @@ fn untested(node: &str, reason: Unproven, devices: &Devices) -> Finding {
     Finding { node: Some(node.to_owned()), ..found.interrupting() }
 }
 
-pub(super) fn unprobed(cluster: Cluster<'_>) -> impl Iterator<Item = Finding> {
-    cluster.health.facts.unprobed.iter().map(|(node, resources)| {
+/// Whether a device has reported a false success for the node of this finding.
+pub(super) fn has_failed(it: &Finding, health: &Health) -> bool {
+    let mut all = health.facts.untested.iter();
+    all.any(|(node, reason)| it.node.as_ref() == Some(node) && matches!(reason, Unproven::Failed))
+}
+
+/// The nodes where an additional probe has failed.
+pub fn unprobed(health: &Health) -> impl Iterator<Item = Finding> {
+    health.facts.unprobed.iter().map(|(node, resources)| {
         let what = format!("{} could not be probed on {node}", resources.join(", "));
         let why = "a start there may fail, and a copy that was started by hand would go unnoticed";
         let only =
             if let [one] = &resources[..] { format!(" {}", cib::base_name(one)) } else { String::new() };
         let steps = format!("repair the agent on {node}, then run 'pcs resource refresh{only} node={node}'");
-        let found = Finding::new(18, Severity::Warning, what, why, Remedy::Steps(steps));
+        let found = Finding::new(UNPROBED, Severity::Warning, what, why, Remedy::Steps(steps));
         Finding { node: Some(node.clone()), resources: resources.clone(), ..found }
     })
 }

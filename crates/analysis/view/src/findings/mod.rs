@@ -139,7 +139,7 @@ fn present(cluster: Cluster<'_>) -> Vec<Finding> {
         .into_iter()
         .flatten()
         .chain(fencing::findings(cluster))
-        .chain(fencing::unprobed(cluster))
+        .chain(fencing::unprobed(cluster.health))
         .collect();
     leftovers::explain(&cluster.health.facts.leftovers, &mut found);
     found

@@ -192,6 +192,9 @@ fn classify(it: &Finding, health: &Health) -> (Subject, Rank) {
                 health.facts.waiting.iter().find(|wait| wait.resources.iter().any(|id| is_refused(id)));
             (wait.and_then(|it| it.nodes.first().cloned()).map_or_else(own, Subject::Node), Rank::Symptom)
         }
+        // these differ from node to node
+        (None, super::fencing::UNPROBED) => (other(), Rank::State),
+        (None, UNTESTED) if super::fencing::has_failed(it, health) => (other(), Rank::State),
         (None, number) => (Subject::Kind(number), Rank::State),
     }
 }

@@ -160,6 +160,7 @@ fn proofs(overview: &Overview<'_>, one: &NodeOutlook, history: &[Fencing]) -> St
     let text = |proof: Proof| format!("{} ({})", commands::clock::ctime(proof.at), proof.how);
     let proven = overview.proven(&one.node, history);
     let checked = record::read(overview.configuration, &one.node, CHECKED);
+    let suspected = Vec::from_iter(overview.fences.devices.suspected(&one.node));
     match (proven, checked) {
         (Ok(proven), _) => format!("tested at {}", text(proven)),
         (Err(Unproven::DevicesChanged), _) => {
@@ -167,6 +168,9 @@ fn proofs(overview: &Overview<'_>, one: &NodeOutlook, history: &[Fencing]) -> St
                 "not tested since its devices were changed: 'systole fence test {}'",
                 api::shell_word(&one.node)
             )
+        }
+        (Err(Unproven::Failed), _) if overview.distrusted(&one.node).is_empty() && !suspected.is_empty() => {
+            cluster::fencing::distrust::suspicion(&one.node, &suspected.join(" and "))
         }
         (Err(Unproven::Failed), _) => "its last test or fencing FAILED".to_owned(),
         (Err(Unproven::Never), Some(checked)) => {
