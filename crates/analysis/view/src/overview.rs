@@ -41,6 +41,7 @@ pub fn rows(health: &Health, status: &Status) -> Vec<Row> {
         let excess = parts.iter().find_map(|it| it.excess.as_ref());
         let has = |state: State| parts.iter().any(|it| it.state == state);
         let (tone, word) = match () {
+            () if has(State::Unknown) => (Tone::Bad, "unknown"),
             () if has(State::Down) => (Tone::Bad, "down"),
             () if has(State::Starting) => (Tone::Notable, "starting"),
             () if has(State::Degraded) || parts.iter().any(|it| health.outage(it).is_some()) => {
@@ -105,6 +106,9 @@ pub fn verdict(health: &Health, status: &Status, problems: &[Problem]) -> (Tone,
         Level::Ok => (Tone::Good, "OK"),
         _ => (Tone::Notable, "UP"),
     };
+    if let Some(stale) = &health.facts.stale {
+        return (tone, word, format!("{}; the state of services and nodes is unknown", stale.short()));
+    }
     let mut facts = Vec::from_iter(facts(health, status).take(2));
     let (noun, number) = match health.level() {
         Level::Problem => ("problem", problems.iter().filter(|it| it.is_active).count()),

@@ -22,6 +22,7 @@ reaches_daemon() {
         test "$(access "$1" "$(label $directory)" dir search)" = yes
     done
     test "$(access "$1" "$(label /var/lib/systole/bin/crm_master)" lnk_file read)" = yes
+    test "$(access "$1" "$(label /run/systole/bin/crm_master)" lnk_file read)" = yes
     test "$(access "$1" "$(label /run/systole/api.sock)" sock_file write)" = yes
     test "$(access "$1" cluster_t unix_stream_socket connectto)" = yes
 }

@@ -67,15 +67,16 @@ set_mounts() {
     done
 }
 
-# hang_mount DIRECTORY: covers it with a FUSE mount that never answers, until 'signal KILL share' or a loss of power.
+# hang_mount DIRECTORY...: covers each with a FUSE mount that never answers, until 'signal KILL share' or a loss of power.
 hang_mount() {
     [ -e /dev/fuse ] || mknod /dev/fuse c 10 229
     OUTPUT=/run/share.log background share python3 -c 'if True:
         import ctypes, os, signal, sys
-        options = b"fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other" % os.open("/dev/fuse", os.O_RDWR)
-        if ctypes.CDLL(None).mount(b"share", sys.argv[1].encode(), b"fuse", 0, options) == 0:
-            signal.pause()' "$1"
-    PATIENCE=20 await grep -q "^share $1 fuse " /proc/mounts
+        for directory in sys.argv[1:]:
+            options = b"fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other" % os.open("/dev/fuse", os.O_RDWR)
+            assert ctypes.CDLL(None).mount(b"share", directory.encode(), b"fuse", 0, options) == 0
+        signal.pause()' "$@"
+    PATIENCE=20 await grep -q "^share ${*: -1} fuse " /proc/mounts
 }
 
 # Fills the socket through which the daemon and its supervisor log to a journald that does not read, as hours of messages would.

@@ -10,7 +10,7 @@ use cluster_types::fencing::devices::Devices;
 use cluster_types::fencing::outlook::{self, NodeOutlook};
 use cluster_types::fencing::{EXECUTOR_LOST, NO_DEVICE, OWNER_LOST, TARGET_RETURNED, WATCHDOG_DEVICE};
 use view::health::Health;
-use view::why::{Complaint, Facts, FenceTrouble, FencingLoop, Unproven, Votes};
+use view::why::{Cause, Complaint, Facts, FenceTrouble, FencingLoop, Unproven, Votes};
 
 use crate::clock;
 use crate::fencing::record;
@@ -138,8 +138,10 @@ fn of_daemon(status: &api::Status) -> Facts {
         expected: quorum.expected_votes,
         // the votes would do: there is nothing else that it can wait for
         wait_for_all: quorum.total_votes >= quorum.needed_votes,
+        lacks_device: quorum.device_votes == Some(false),
     });
     let problems = status.members.iter().flat_map(|it| &it.problem).chain(&status.problems);
+    let problems = problems.filter(|text| status.stale.as_ref().is_none_or(|it| it.text != **text));
     let forecasts = status.failover.iter().flat_map(|it| &it.forecasts);
     let takes_down = || status.fencing.iter().filter(|it| it.action != "on");
     let mut done = Vec::from_iter(takes_down().filter(|it| it.state == "done"));
@@ -159,6 +161,10 @@ fn of_daemon(status: &api::Status) -> Facts {
             .iter()
             .filter_map(|it| Some((it.target.clone(), view::plain::plain(it.cause.as_ref()?).into_owned())))
             .collect(),
+        stale: status
+            .stale
+            .as_ref()
+            .map(|it| Cause::Stale { node: status.node.clone(), seconds: it.seconds }),
         loops: loops(status),
         unprobed: status.unprobed.clone(),
         complaints: problems

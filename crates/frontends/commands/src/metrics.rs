@@ -111,7 +111,7 @@ pub fn unreachable() -> String {
 
 fn services(page: &mut Page, health: &Health) {
     page.metric("service_up");
-    for it in health.services.iter().filter(|it| it.should_run()) {
+    for it in health.services.iter().filter(|it| it.is_up() || it.is_down()) {
         page.sample("service_up", &[("service", &it.id)], u8::from(it.is_up()));
     }
     page.metric("service_monitored");

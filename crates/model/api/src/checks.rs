@@ -43,6 +43,9 @@ pub struct HostChecks {
     /// About the host as a whole.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub issues: Vec<HostIssue>,
+    /// Whether the quorum device votes for it. Absent without one, and before 0.6.0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub quorum_device_votes: Option<bool>,
     /// One for each service and fence device.
     pub resources: Vec<ResourceChecks>,
     /// The systemd units that it guards. Absent before 0.5.0, which has brought guards and service checks.

@@ -16,6 +16,7 @@ mod secret;
 mod session;
 mod shell;
 mod units;
+mod vitals;
 
 use std::collections::BTreeMap;
 
@@ -34,6 +35,7 @@ pub use secret::{
 pub use session::{Rights, SESSION_HEADER, Session, SignIn};
 pub use shell::shell_word;
 pub use units::{UnitAction, UnitDetails, UnitOnHost, UnitReport, UnitRequest};
+pub use vitals::{StaleView, vital_signs};
 
 /// Path prefix of this version of the interface.
 pub const PREFIX: &str = "/v1";
@@ -298,6 +300,9 @@ pub struct Status {
     /// Active problems of this daemon: a damaged configuration file that was replaced, a full disk, …
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
+    /// Present while the node does not receive the cluster's messages. Absent before 0.6.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stale: Option<StaleView>,
     /// What the problems of resources are about. Absent before 0.5.0.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problem_subjects: Vec<ProblemSubject>,
@@ -436,6 +441,9 @@ pub struct Quorum {
     /// Description of the quorum device, if one is registered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
+    /// Whether the quorum device votes for this node. Absent without one, and before 0.6.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub device_votes: Option<bool>,
 }
 
 impl Quorum {

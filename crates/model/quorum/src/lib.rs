@@ -117,6 +117,12 @@ impl Votes {
         Votes { nodes, device, unassigned, needed: count.needed, expected: count.expected, tie }
     }
 
+    /// The same partition with or without the quorum device. A device that was not counted has at least one vote.
+    #[must_use]
+    pub fn with_device(self, votes: bool) -> Votes {
+        Votes { device: if votes { self.device.max(1) } else { 0 }, ..self }
+    }
+
     /// Whether any node is present besides these.
     pub fn has_others<'a>(&self, nodes: impl IntoIterator<Item = &'a str>) -> bool {
         let nodes = BTreeSet::from_iter(nodes.into_iter().map(str::to_ascii_lowercase));

@@ -18,6 +18,7 @@ pub mod watch;
 pub mod watchdog;
 pub mod webserver;
 pub mod worker;
+mod working_directory;
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -249,7 +250,7 @@ pub struct Agents {
     pub environment: BTreeMap<String, String>,
     /// What starts and stops units.
     pub systemd: Systemd,
-    /// The agents' working directory (rule 4.2.1). Without one they inherit the caller's.
+    /// The agents' working directory (rule 4.2.1). Without one, or while it hangs, they inherit the caller's.
     pub core_directory: Option<std::path::PathBuf>,
     /// In that directory, agents and their services get the hard limit for core files.
     pub raises_core_limit: bool,

@@ -128,9 +128,16 @@ pub(crate) async fn run(
     start_within: Duration,
     mut control: Control,
 ) -> Ended {
+    let mut directory = spec.environment.core_directory.as_deref();
+    if let Some(path) = directory
+        && !crate::working_directory::responds(path).await
+    {
+        directory = None;
+    }
     let (began, birth) = (Instant::now(), Arc::new(Birth::default()));
     let attempt = || {
-        let (spec, stdin, birth) = (spec.clone(), stdin.clone(), birth.clone());
+        let (mut spec, stdin, birth) = (spec.clone(), stdin.clone(), birth.clone());
+        spec.environment.core_directory.take_if(|_| directory.is_none());
         crate::worker::run(move || spawn(&spec, stdin.as_deref(), &birth))
     };
     let spawned = tokio::select! {

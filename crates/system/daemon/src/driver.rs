@@ -15,6 +15,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::agent_runs::{Job, Task};
 use crate::alerts::Alerts;
+use crate::checks::fence_devices;
 use crate::journal::Journal;
 use crate::recording::Recorder;
 use crate::watchdog::Watchdog;
@@ -329,6 +330,7 @@ impl Driver {
         let now = now_since(self.start);
         let mut outbox = std::mem::take(&mut self.outbox);
         tracing::trace!(?inputs, "step");
+        fence_devices::notice(inputs);
         let payloads = self.wire.take_payloads();
         if let Some(recorder) = &mut self.recorder {
             recorder.note(&self.node, now, inputs, &payloads);
@@ -363,7 +365,10 @@ impl Driver {
             Output::Run(operation) => self.order(Task::Run(operation)),
             Output::Cancel(id) => self.order(Task::Cancel(id)),
             Output::Fence(run) if self.pacemaker.spares(&run) => {}
-            Output::Fence(run) => self.order(Task::Fence(run)),
+            Output::Fence(run) => {
+                fence_devices::give_way(&run.device);
+                self.order(Task::Fence(run));
+            }
             Output::FetchMetadata { id, agent } => self.order(Task::FetchMetadata { id, agent }),
             Output::Remote { link, order } => self.order(Task::Remote { link, order }),
             Output::WriteCib { serial, text, digest } => self.save(Save::Cib { serial, text, digest }),

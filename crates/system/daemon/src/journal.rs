@@ -66,6 +66,9 @@ enum Content {
         from: String,
         count: usize,
     },
+    Stale(api::StaleView),
+    /// The view was stale for so many seconds.
+    CurrentAgain(u64),
     /// The last entry of a daemon.
     Stopped {
         code: i32,
@@ -103,6 +106,10 @@ impl Content {
     fn message(&self) -> String {
         let text = match self {
             Content::Text(text) => text.clone(),
+            Content::Stale(it) => it.text.clone(),
+            Content::CurrentAgain(seconds) => {
+                format!("this node hears the cluster again; its view was stale for about {seconds} s")
+            }
             Content::Stopped { code, reason } => format!("the daemon stops with exit code {code}: {reason}"),
             Content::Received { from, count } => format!("missed events received from {from}: {count}"),
             Content::PlanInput { transition, file } => {
@@ -124,6 +131,10 @@ impl Content {
             return fields(
                 &serde_json::json!({ "what": "stopped", "exit_code": code, "end": end, "reason": reason }),
             );
+        }
+        if let Content::Stale(api::StaleView { seconds, .. }) | Content::CurrentAgain(seconds) = self {
+            let what = if matches!(self, Content::Stale(_)) { "view_stale" } else { "view_current" };
+            return fields(&serde_json::json!({ "what": what, "seconds": seconds }));
         }
         if let Content::Received { .. } = self {
             return [("what".to_owned(), "events_received".to_owned())].into();
@@ -261,6 +272,14 @@ impl Journal {
     /// Adds an entry of the daemon itself.
     pub(crate) fn daemon(&self, severity: Severity, message: impl Into<String>) {
         self.add(severity, severity, "daemon", Content::Text(message.into()), now_ms());
+    }
+
+    pub(crate) fn stale(&self, view: api::StaleView) {
+        self.add(Severity::Error, Severity::Error, "daemon", Content::Stale(view), now_ms());
+    }
+
+    pub(crate) fn current_again(&self, seconds: u64) {
+        self.add(Severity::Notice, Severity::Notice, "daemon", Content::CurrentAgain(seconds), now_ms());
     }
 
     pub(crate) fn stopped(&self, code: i32, reason: String) {

@@ -44,6 +44,7 @@ mod sbd;
 mod setup;
 mod shutdown;
 mod silences;
+mod staleness;
 mod stalls;
 pub mod storage;
 mod supervisor;

@@ -20,6 +20,9 @@ pub(crate) fn create(paths: &Paths) -> Result<(), DaemonError> {
     }
     directories::prepare(paths, true)?;
     write_pid(&paths.pid_file());
+    if !paths.shared {
+        create_runtime_tools(&paths.runtime_tools());
+    }
     if !checkpoint::exists(&paths.running) {
         return create_stored(paths);
     }
@@ -34,6 +37,18 @@ pub(crate) fn create(paths: &Paths) -> Result<(), DaemonError> {
         ),
     }
     Ok(())
+}
+
+/// Without them, agents get the links on the disk.
+fn create_runtime_tools(directory: &Path) {
+    let created = directories::create(directory, platform::Access::OPEN);
+    if let Err(error) = created.and_then(|()| surroundings::link_tools(directory)) {
+        stderr_line(
+            Priority::Warning,
+            &format!("systole daemon: cannot set up {}: {error}", directory.display()),
+        );
+        let _ = fs::remove_dir_all(directory);
+    }
 }
 
 fn create_stored(paths: &Paths) -> Result<(), DaemonError> {

@@ -177,6 +177,7 @@ async fn serve(
         engine: Some(engine.clone()),
         stored: Some(saves_in.progress()),
     };
+    tokio::spawn(crate::staleness::watch(engine.clone(), journal.clone()));
     tokio::spawn(crate::checks::serve(context.clone(), past, units, follows_crash));
     let handover = pulse::listen(&paths.runtime.join(handover::SOCKET)).map_err(unusable)?;
     tokio::spawn(handover::serve(handover, commands_in.clone()));

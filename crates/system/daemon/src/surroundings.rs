@@ -156,10 +156,10 @@ pub(crate) fn agents(paths: &Paths, log: &Log, role: Role) -> Agents {
     if let Ok(binary) = platform::program::tools() {
         environment.insert("SYSTOLE_BINARY".into(), binary.display().to_string());
     }
-    let tools = paths.tools.display();
+    let tools = Some(paths.runtime_tools()).filter(|it| it.is_dir()).unwrap_or_else(|| paths.tools.clone());
     let path = std::env::var("PATH").unwrap_or_else(|_| "/usr/sbin:/usr/bin:/sbin:/bin".to_owned());
-    environment.insert("PATH".into(), format!("{tools}:{path}"));
-    for (name, default) in [("HA_SBIN_DIR", &sbin(&paths.tools)), ("HA_RSCTMP", &paths.scratch)] {
+    environment.insert("PATH".into(), format!("{}:{path}", tools.display()));
+    for (name, default) in [("HA_SBIN_DIR", &sbin(&tools)), ("HA_RSCTMP", &paths.scratch)] {
         // nodes that share a machine must not share these
         let given = std::env::var(name).ok().filter(|value| !paths.shared && !value.is_empty());
         environment.insert(name.into(), given.unwrap_or_else(|| default.display().to_string()));

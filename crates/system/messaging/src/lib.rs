@@ -67,7 +67,11 @@ pub trait Engine: Send + Sync {
     fn dead_links(&self) -> Vec<(NodeId, u8)> {
         Vec::new()
     }
-    /// For how long a new membership has been forming, if that is much longer than usual. Never blocks.
+    /// Whether the quorum device votes for this host; `None` without one. Never blocks.
+    fn has_device_vote(&self) -> Option<bool> {
+        None
+    }
+    /// For how long a message of this host has not come back, if that is much longer than usual. Never blocks.
     fn stalled_for(&self) -> Option<std::time::Duration> {
         None
     }
@@ -219,7 +223,7 @@ fn open_corosync() -> Result<(Box<dyn Engine>, tokio::sync::mpsc::Receiver<Event
 }
 
 /// Where Corosync's configuration is (`COROSYNC_MAIN_CONFIG_FILE` overrides).
-fn corosync_configuration() -> PathBuf {
+pub fn corosync_configuration() -> PathBuf {
     std::env::var_os("COROSYNC_MAIN_CONFIG_FILE")
         .map_or_else(|| Path::new("/etc/corosync/corosync.conf").to_path_buf(), PathBuf::from)
 }

@@ -68,6 +68,11 @@ impl Paths {
         }
     }
 
+    /// The same links as in `tools`, where no disk can hold up an agent's search for a program.
+    pub fn runtime_tools(&self) -> PathBuf {
+        self.runtime.join("bin")
+    }
+
     /// Process id of the daemon.
     pub fn pid_file(&self) -> PathBuf {
         self.runtime.join("daemon.pid")

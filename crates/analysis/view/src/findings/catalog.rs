@@ -61,6 +61,11 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
         "A host is silent or about to be fenced, or has a dead link, a wrong clock or a daemon that keeps restarting.",
     ),
     (56, &[Warning], "An alert agent is missing, or has failed."),
+    (
+        59,
+        &[Warning],
+        "A host cannot write to the cluster's directories, or reach systemd, the quorum device or a fence device.",
+    ),
     (60, &[Warning], "An outage of the only sbd disk would reset this host."),
     (61, &[Warning], "A reboot does not wait long enough for resources to move."),
     (62, &[Warning], "A node is in the CIB, but not in the `corosync.conf` of the report or of Pacemaker."),

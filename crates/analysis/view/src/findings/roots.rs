@@ -205,6 +205,7 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
             (resource(&id), Rank::SecondCopy)
         }
         Cause::NoQuorum { .. } => (Subject::Quorum, Rank::Quorum),
+        Cause::Stale { .. } => (Subject::Other(cause.short()), Rank::Stuck),
         Cause::NoFenceDevice { .. } => (Subject::Kind(NO_FENCING), Rank::Stuck),
         Cause::Fencing { node, needed: true, .. } | Cause::FencingLoop { node, .. } => {
             (Subject::Node(node), Rank::Unfenced)
@@ -308,6 +309,11 @@ fn root_subject(it: &Member, links: &BTreeMap<Subject, Subject>, health: &Health
             Subject::Quorum
         }
         Some(Cause::Fencing { .. }) if lacks_quorum() => Subject::Quorum,
+        Some(Cause::Host { issue, .. })
+            if issue.kind == api::vital_signs::QUORUM_DEVICE && lacks_quorum() =>
+        {
+            Subject::Quorum
+        }
         _ => it.subject.clone(),
     };
     std::iter::successors(Some(&first), |it| links.get(*it)).last().unwrap_or(&first).clone()

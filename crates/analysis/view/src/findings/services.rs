@@ -99,6 +99,9 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
         ("check-unusable", _) => (48, "a hung service would not be noticed"),
         ("second-copy", _) => (54, "two copies can damage the data, and the cause can recur"),
         ("alert" | "failed-alert", _) => (56, "events from that node are not reported"),
+        _ if api::vital_signs::FOR_FAILOVER.contains(&kind) => {
+            (59, "that host may not be able to take over from another one")
+        }
         (_, Some(api::Impact::Failed)) => (51, "it would not start there"),
         (_, Some(api::Impact::Doubt)) => (52, "it may not start there, or may behave differently"),
         _ => (55, "the cluster has less redundancy, or less reliable information"),
@@ -139,12 +142,17 @@ fn problem(it: &health::Finding, blocked: Option<&health::Finding>, manager: Man
     let blocked = blocked.map(|it| no_failover(it, manager));
     let (number, severity) = match &it.cause {
         Cause::Fencing { trouble, .. } if trouble.is_impossible() => (NO_FENCING, Severity::Critical),
-        Cause::Fencing { .. } | Cause::FencingLoop { .. } | Cause::Unsupported { .. } => {
-            (ACTIVE, Severity::Critical)
-        }
+        Cause::Fencing { .. }
+        | Cause::FencingLoop { .. }
+        | Cause::Unsupported { .. }
+        | Cause::Stale { .. } => (ACTIVE, Severity::Critical),
         _ => (ACTIVE, blocked.as_ref().map_or(Severity::Warning, |it| it.severity)),
     };
-    let why = blocked.map_or_else(|| "the cluster has less redundancy".to_owned(), |it| it.why);
+    let why = match it.cause {
+        Cause::Stale { .. } | Cause::Waiting { .. } => "a failure may not be recovered meanwhile",
+        _ => "the cluster has less redundancy",
+    };
+    let why = blocked.map_or_else(|| why.to_owned(), |it| it.why);
     finding(number, severity, it, why, manager)
 }
 

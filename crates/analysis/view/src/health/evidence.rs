@@ -9,6 +9,7 @@ use scheduler::state::find_node;
 use super::hosts::{Table, UNCHECKED, has_failures};
 use super::service::Service;
 use super::subjects::Subjects;
+use super::vitals;
 use crate::why::run::{Run, planned};
 use crate::why::{Cause, Link, Obstacle, Relation};
 
@@ -38,15 +39,20 @@ fn is_in_service(run: &Run<'_>, node: &str) -> bool {
 impl Evidence {
     pub fn of(run: &mut Run<'_>) -> Evidence {
         let (subjects, facts) = (Subjects::of(&run.model), run.facts);
-        let table = facts.hosts.as_ref().map(|checks| Table::of(run, &subjects, checks));
+        let mut table = facts.hosts.as_ref().map(|checks| Table::of(run, &subjects, checks));
+        table.iter_mut().for_each(|it| vitals::mark(it, &run.model, &subjects));
+        let hosts = table.iter().flat_map(|it| &it.nodes).filter(|it| !it.issues.is_empty());
+        let of_hosts = BTreeMap::from_iter(hosts.map(|it| (&it.name, &it.issues[..])));
         let mut against: BTreeMap<usize, BTreeMap<String, Vec<Obstacle>>> = BTreeMap::new();
         for (index, row) in table.iter().flat_map(|it| it.services.iter().enumerate()) {
-            for (node, cell) in
-                row.nodes.iter().filter(|(node, it)| !it.issues.is_empty() && is_in_service(run, node))
-            {
+            for (node, cell) in row.nodes.iter().filter(|(node, it)| {
+                (!it.issues.is_empty() || of_hosts.contains_key(node)) && is_in_service(run, node)
+            }) {
+                let of_host = of_hosts.get(node).copied().unwrap_or_default();
                 for issue in cell
                     .issues
                     .iter()
+                    .chain(vitals::against(&run.model, subjects.all[index].checked, of_host))
                     .filter(|it| matches!(it.impact, Impact::Unknown | Impact::Doubt | Impact::Failed))
                 {
                     let affected = if issue.kind == UNCHECKED {
@@ -71,7 +77,8 @@ impl Evidence {
                 }
             }
         }
-        let transient = if table.is_some() { transient(run) } else { Vec::new() };
+        let transient =
+            table.as_ref().map(|it| [transient(run), vitals::stale_hosts(it)].concat()).unwrap_or_default();
         Evidence { subjects, table, against, transient }
     }
 

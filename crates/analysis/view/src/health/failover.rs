@@ -12,6 +12,7 @@ use scheduler::state::{find_node, find_resource, launcher_of_node};
 use super::evidence::Evidence;
 use super::service::{self, Service};
 use super::subjects::accepts;
+use super::vitals::Survivors;
 use crate::why::run::{Run, planned};
 use crate::why::search::{here, unmanaged};
 use crate::why::{Cause, ClusterWait, Obstacle, Readiness, mark_fenced};
@@ -49,8 +50,12 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
             true => placement(run, host, &hosted),
             false => vec![(vec![here(Cause::NotAssessed)], BTreeSet::new()); hosted.len()],
         };
-        let common: Vec<Obstacle> =
-            quorum(run, host).into_iter().chain(fencing(run, host)).map(here).collect();
+        let survivors = Survivors::of(run, &run.model.nodes[host].name);
+        let common: Vec<Obstacle> = quorum(run, host, &survivors)
+            .into_iter()
+            .chain(fencing(run, evidence, host, &survivors))
+            .map(here)
+            .collect();
         for (index, (own, targets)) in indexes.into_iter().zip(own) {
             let of_hosts = evidence.obstacles(run, subjects[&*services[index].id], host, &targets);
             let own = own.into_iter().map(|it| as_forecast(run, it, &bound));
@@ -89,39 +94,45 @@ fn as_forecast(run: &Run<'_>, obstacle: Obstacle, bound: &dyn Fn(&str) -> Option
     Obstacle { cause, ..obstacle }
 }
 
-fn quorum(run: &Run<'_>, host: NodeId) -> Option<Cause> {
+fn quorum(run: &Run<'_>, host: NodeId, survivors: &Survivors<'_>) -> Vec<Cause> {
     let model = &run.model;
     if model.no_quorum_policy == NoQuorumPolicy::Ignore {
-        return None;
+        return Vec::new();
     }
     if !model.quorate {
-        return Some(run.no_quorum());
+        return vec![run.no_quorum()];
     }
     let members = || model.nodes.values().filter(|node| !node.is_pacemaker_remote());
     let missing: Vec<String> = members().filter(|it| !it.online).map(|it| it.name.to_string()).collect();
     let online = || members().filter(|it| it.online).map(|it| &*it.name);
     if model.nodes[host].is_pacemaker_remote() || online().count() < 2 {
-        return None;
+        return Vec::new();
     }
     let votes = run.facts.quorum.clone().unwrap_or_else(|| Votes::assumed(online(), members().count()));
+    let votes = survivors.votes(votes);
     match votes.after_losing([&*model.nodes[host].name]) {
-        Outlook::Kept => None,
+        Outlook::Kept => survivors.against_quorum(&votes),
         Outlook::Lost if matches!(&missing[..], [node] if run.facts.rolling.as_ref() == Some(node)) => {
-            Some(run.facts.node_cause(&missing[0], crate::why::NodeTrouble::Offline))
+            vec![run.facts.node_cause(&missing[0], crate::why::NodeTrouble::Offline)]
         }
-        Outlook::Lost => Some(Cause::LastVote { missing }),
-        Outlook::Unknown { .. } => Some(Cause::QuorumUnknown),
+        Outlook::Lost => vec![Cause::LastVote { missing }],
+        Outlook::Unknown { .. } => vec![Cause::QuorumUnknown],
     }
 }
 
-fn fencing(run: &Run<'_>, host: NodeId) -> Vec<Cause> {
+fn fencing(run: &Run<'_>, evidence: &Evidence, host: NodeId, survivors: &Survivors<'_>) -> Vec<Cause> {
     let (model, name) = (&run.model, &*run.model.nodes[host].name);
     if !model.options.fencing_enabled || !model.have_fencing {
         return Vec::new();
     }
     let failures = |device: &String| -> Vec<Cause> {
         let obstacles = find_resource(model, device).map(|it| run.obstacles(it)).unwrap_or_default();
-        obstacles.into_iter().map(|it| it.cause).filter(Cause::is_failure).collect()
+        obstacles
+            .into_iter()
+            .map(|it| it.cause)
+            .filter(Cause::is_failure)
+            .chain(survivors.against_device(evidence.table.as_ref(), device))
+            .collect()
     };
     let of_way = |way: &Vec<String>| Vec::from_iter(way.iter().flat_map(failures));
     let mut ways: Vec<Vec<Cause>> = run.facts.ways.get(name).into_iter().flatten().map(of_way).collect();

@@ -14,10 +14,12 @@ pub mod hosts;
 pub mod last_copy;
 mod pending;
 mod service;
+mod stalls;
 mod standby;
 pub(crate) mod storage;
 pub mod subjects;
 mod verdict;
+mod vitals;
 
 pub use excess::Excess;
 pub use findings::Finding;
@@ -183,6 +185,10 @@ pub fn explain(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Fact
             part.outlook.clear();
         }
         part.failover = service.failover;
+        if let Some(stale) = &facts.stale {
+            part.remarks.insert(0, format!("{}. Fix: {}", stale.sentence(), stale.advice(facts.manager)));
+            part.failover = Readiness::Unknown(vec![why::search::here(stale.clone())]);
+        }
     }
     Some(why)
 }
@@ -215,7 +221,8 @@ fn of_run(mut run: Run<'_>) -> Health {
     facts
         .complaints
         .retain(|it| !run.facts.refusals.iter().any(|(name, text)| *text == it.text && is_explained(name)));
-    Health {
+    let now = run.model.now;
+    let mut health = Health {
         problems,
         wished,
         pending,
@@ -231,5 +238,7 @@ fn of_run(mut run: Run<'_>) -> Health {
         is_fencing_off: !run.model.options.fencing_enabled,
         facts,
         fail_counts: run.fail_counts,
-    }
+    };
+    stalls::note(&mut health, now);
+    health
 }

@@ -10,7 +10,7 @@ use crate::why::Cause;
 use crate::why::run::in_progress;
 
 /// Seconds by which an operation may exceed its timeout: for queues, messages and the nodes' clocks.
-const GRACE: u64 = 60;
+pub(super) const GRACE: u64 = 60;
 
 /// The status of a history entry whose operation is running.
 const RUNNING: i64 = -1;

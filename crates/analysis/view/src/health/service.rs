@@ -46,6 +46,8 @@ pub enum State {
     Down,
     /// It is not meant to run.
     Disabled,
+    /// The asked node's view is stale.
+    Unknown,
 }
 
 impl State {
@@ -56,6 +58,7 @@ impl State {
             State::Starting => "starting",
             State::Down => "down",
             State::Disabled => "disabled",
+            State::Unknown => "unknown",
         }
     }
 }
@@ -71,7 +74,7 @@ impl Service {
 
     /// It should run, and does not.
     pub fn is_down(&self) -> bool {
-        self.should_run() && !self.is_up()
+        matches!(self.state, State::Starting | State::Down)
     }
 
     /// A copy that fails its service check does not serve, even though it is kept running.

@@ -56,7 +56,7 @@ impl Health {
     /// Whether every running service could; `None` if that is unknown.
     pub fn can_fail_over(&self) -> Option<bool> {
         if self.failover_blocked.is_empty() {
-            self.failover_unknown.is_empty().then_some(true)
+            (self.failover_unknown.is_empty() && self.facts.stale.is_none()).then_some(true)
         } else {
             Some(false)
         }
@@ -78,6 +78,9 @@ impl Health {
             |title: &str, text: &str| if text.is_empty() { String::new() } else { format!("{title}{text}") };
         let fencing = if self.is_fencing_off { ", but fencing is disabled" } else { "" };
         let line = match self.level() {
+            Level::Problem if self.facts.stale.is_some() => {
+                self.problem_line() + ". The state of services and nodes is unknown"
+            }
             Level::Problem => {
                 self.problem_line() + &clause(". Down: ", &down) + &clause(". Cannot fail over: ", &blocked)
             }

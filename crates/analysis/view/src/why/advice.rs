@@ -53,6 +53,7 @@ impl Cause {
             return Risk::DataLoss;
         }
         match (self, self.remedy()) {
+            _ if self.issue_kind() == Some(api::vital_signs::STALE) => Risk::Safe,
             (
                 Cause::Fencing {
                     trouble: FenceTrouble::Failed { .. } | FenceTrouble::Distrusted { .. }, ..
@@ -112,6 +113,14 @@ impl Cause {
             ),
             Cause::Unchecked { .. } | Cause::Detour { .. } => "run 'systole verify'".to_owned(),
             Cause::Silent { node } => format!("check the power and the network of {node}"),
+            Cause::Stale { .. } => {
+                format!("ask another node for the status, and {}", api::vital_signs::STALE_FIX)
+            }
+            Cause::NoQuorum { missing, votes: Some(super::Votes { lacks_device: true, .. }) } => {
+                let start =
+                    if missing.is_empty() { String::new() } else { format!(". Or start {}", list(missing)) };
+                format!("{}{start}", api::vital_signs::QUORUM_DEVICE_FIX)
+            }
             Cause::PromotedLater { .. } => "test the failover with a standby of the active node".to_owned(),
             Cause::StaleCopy { node, .. } => {
                 format!(

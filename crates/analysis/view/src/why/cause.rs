@@ -193,6 +193,8 @@ pub enum Cause {
     Probing { node: String },
     /// No packet comes from a member.
     Silent { node: String },
+    /// The asked node no longer receives the cluster's messages.
+    Stale { node: String, seconds: u64 },
     /// A fencing of a node that counts as healthy is pending.
     BeingFenced { node: String },
     /// A DRBD replica has no disk, or no current data.
@@ -245,6 +247,9 @@ pub struct Votes {
     pub expected: u32,
     /// The votes would do, but all nodes must have been seen once.
     pub wait_for_all: bool,
+    /// There is a quorum device, and it does not vote for the asked node.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_device: bool,
 }
 
 impl Cause {
@@ -333,6 +338,7 @@ impl Cause {
             | Cause::Unchecked { .. }
             | Cause::Detour { .. }
             | Cause::Silent { .. }
+            | Cause::Stale { .. }
             | Cause::StaleCopy { .. }
             | Cause::PromotedLater { .. }
             | Cause::Unexplained { .. } => Remedy::Manual,

@@ -50,6 +50,8 @@ pub struct Facts {
     /// The node on which a running roll has stopped the cluster.
     pub rolling: Option<String>,
     pub stopped_roll: Option<Cause>,
+    /// A [`Cause::Stale`].
+    pub stale: Option<Cause>,
 }
 
 /// A wait of the cluster in words.

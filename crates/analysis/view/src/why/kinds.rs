@@ -83,9 +83,11 @@ impl Cause {
                 | Cause::Detour { .. }
                 | Cause::Probing { .. }
                 | Cause::Silent { .. }
+                | Cause::Stale { .. }
                 | Cause::BeingFenced { .. }
                 | Cause::PromotedLater { .. }
         ) || self.impact().is_some_and(|it| it < api::Impact::Failed)
+            || self.issue_kind() == Some(api::vital_signs::STALE)
     }
 
     /// Of an issue that a host has found.
@@ -144,6 +146,7 @@ impl Cause {
             | Cause::FencingLoop { node, .. }
             | Cause::Host { node, .. }
             | Cause::Silent { node }
+            | Cause::Stale { node, .. }
             | Cause::BeingFenced { node }
             | Cause::Health { node, .. } => Some(node),
             _ => None,

@@ -98,6 +98,7 @@ fn cause(it: &Cause) -> String {
             )
         }
         Cause::Silent { node } => format!("{node} is silent: no packet comes from it, and it may be lost"),
+        Cause::Stale { node, seconds } => api::StaleView::new(node, *seconds).text,
         Cause::StaleCopy { resource, node } => {
             format!(
                 "{resource} has no disk or no current data on {node}, says its promotion score: one copy fewer is left"
@@ -163,11 +164,14 @@ fn in_parentheses(text: &str) -> String {
 
 /// Which kind of quorum is missing.
 fn no_quorum(missing: &[String], votes: Option<Votes>) -> String {
-    let absent = match missing {
+    let mut absent = match missing {
         [] => String::new(),
         [one] => format!("; {one} is missing"),
         nodes => format!("; {} are missing", list(nodes)),
     };
+    if votes.is_some_and(|it| it.lacks_device) {
+        absent += "; the quorum device gives no vote";
+    }
     match votes {
         Some(Votes { expected, wait_for_all: true, .. }) => {
             format!("no quorum: it waits until all {expected} nodes have been seen once{absent}")
@@ -321,6 +325,7 @@ fn short(it: &Cause) -> String {
         Cause::Probing { node } => format!("probes are pending on {node}"),
         Cause::Silent { node } => format!("{node} is silent"),
         Cause::BeingFenced { node } => format!("a fencing of {node} is pending"),
+        Cause::Stale { node, .. } => format!("the view of {node} is stale"),
         Cause::StaleCopy { node, .. } => format!("no current DRBD data on {node}"),
         Cause::PromotedLater { resource } => format!("the promotion of {resource} depends on its agent"),
         Cause::TargetRole { role, .. } if role == "Stopped" => "disabled".to_owned(),

@@ -28,7 +28,7 @@ fn whole_cluster() -> Cases {
     let facts = Facts { devices, ..Facts::default() };
     let awaited = Case { options, resources, states, members: [UP, LOST], facts, ..Case::default() };
     let votes = |present, wait_for_all| {
-        let votes = Some(Votes { present, needed: 2, expected: 3, wait_for_all });
+        let votes = Some(Votes { present, needed: 2, expected: 3, wait_for_all, lacks_device: false });
         Facts { votes, ..Facts::default() }
     };
     let minority = |facts| Case { quorum: 0, members: [UP, DOWN], facts, ..Case::default() };

@@ -10,6 +10,7 @@ mod cluster;
 mod health;
 mod hosts;
 mod problems;
+mod vitals;
 
 use std::path::Path;
 

@@ -205,6 +205,9 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
     ];
     let bad: Vec<String> = bad.into_iter().filter_map(clause).collect();
     let (tone, text) = match health.level() {
+        _ if health.facts.stale.is_some() => {
+            (Tone::Bad, "This node's view is stale: the state of services and nodes is unknown.")
+        }
         Level::Problem if bad.is_empty() => (Tone::Bad, "The cluster needs attention."),
         Level::Problem => return (Tone::Bad, format!("{}.", bad.join("; "))),
         _ if scene.status.maintenance_mode => {

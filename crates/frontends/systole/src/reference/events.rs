@@ -80,6 +80,7 @@ JSON object.
 | `topic` | beside `failover` and `evidence`: `silence`, `second_copy`, `quorum`, `no_quorum`, and for a remote node `connected`, `disconnected` and `connection_lost` |
 
 The last event of a daemon has `what` = `stopped`, with `exit_code`, `reason`, and an `end` like `previous`.
+`view_stale` and `view_current` mark the beginning and end of a [stale view](../operate/health.md#a-stale-view); `seconds` is its length so far.
 ";
 
 pub fn page() -> io::Result<String> {

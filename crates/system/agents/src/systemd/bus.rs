@@ -1,8 +1,12 @@
-//! The connection to systemd on the system bus: method calls and the signals that matter here. It knows
+//! The connection to systemd on the system bus or its private socket: method calls and the signals that matter here. It knows
 //! systemd's words, and nothing of resources.
 
+use std::path::Path;
+use std::time::Duration;
+
 use tokio::sync::broadcast;
-use zbus::{Connection, Message, OwnedObjectPath, Variant};
+use tokio_stream::StreamExt;
+use zbus::{Connection, Message, MessageStream, OwnedObjectPath, Variant};
 
 use super::sender::{DBUS, DBUS_PATH, ServiceSignals, add_match, connect};
 
@@ -16,6 +20,9 @@ const PROPERTIES: &str = "org.freedesktop.DBus.Properties";
 
 /// Signals that are kept for one that does not come to read them; it is told if there were more.
 const KEPT_SIGNALS: usize = 4096;
+
+/// systemd may overlook a call that arrives together with the end of the authentication, until the next one comes.
+const FIRST_CALL: Duration = Duration::from_millis(250);
 
 /// Why systemd did not do what it was asked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -147,11 +154,14 @@ pub(super) struct Bus {
     signals: broadcast::Receiver<Signal>,
     /// Runs [`pass_on`], which keeps the connection open.
     reader: tokio::task::JoinHandle<()>,
+    /// See [`Bus::with_task`].
+    task: Option<tokio::task::JoinHandle<()>>,
 }
 
 impl Drop for Bus {
     fn drop(&mut self) {
         self.reader.abort();
+        self.task.iter().for_each(tokio::task::JoinHandle::abort);
     }
 }
 
@@ -166,7 +176,7 @@ impl Bus {
         let (sender, signals) = broadcast::channel(KEPT_SIGNALS);
         let stream = ServiceSignals::new(&connection, SYSTEMD).await?;
         let reader = tokio::spawn(pass_on(connection.clone(), stream, sender));
-        let bus = Bus { connection, signals, reader };
+        let bus = Bus { connection, signals, reader, task: None };
         bus.add_match(&format!(
             "type='signal',sender='{SYSTEMD}',path='{ROOT}',interface='{MANAGER}',member='JobRemoved'"
         ))
@@ -176,6 +186,44 @@ impl Bus {
             Err(BusError::Refused { name, .. }) if name.ends_with(".AlreadySubscribed") => Ok(bus),
             subscribed => subscribed.map(|_| bus),
         }
+    }
+
+    /// Connects to systemd's private socket. All signals come there unasked, and only systemd can send them.
+    pub(super) async fn connect_directly(socket: &Path) -> Result<Bus, BusError> {
+        let connection = super::private_socket::connect(socket).await?;
+        let ((sender, signals), mut messages) =
+            (broadcast::channel(KEPT_SIGNALS), MessageStream::from(&connection));
+        let reader = tokio::spawn(async move {
+            while let Some(Ok(message)) = messages.next().await {
+                // nobody may be interested at the moment
+                let _ = signal(&message).map(|it| sender.send(it));
+            }
+        });
+        let bus = Bus { connection, signals, reader, task: None };
+        let subscribe = || bus.manager("Subscribe", &());
+        match tokio::time::timeout(FIRST_CALL, subscribe()).await {
+            Ok(answer) => answer?,
+            Err(_) => subscribe().await?,
+        };
+        Ok(bus)
+    }
+
+    /// Runs a task for as long as this connection is used.
+    pub(super) fn with_task(mut self, task: impl Future<Output = ()> + Send + 'static) -> Bus {
+        self.task = Some(tokio::spawn(task));
+        self
+    }
+
+    pub(super) fn connection(&self) -> Connection {
+        self.connection.clone()
+    }
+
+    pub(super) fn is_direct(&self) -> bool {
+        !self.connection.is_bus()
+    }
+
+    pub(super) async fn version(&self) -> Result<String, BusError> {
+        self.text(ROOT, MANAGER, "Version").await
     }
 
     pub(super) fn is_open(&self) -> bool {
@@ -291,13 +339,16 @@ impl Bus {
         Ok(files.iter().map(|(path, _)| name(path)).collect())
     }
 
-    /// Has changes of a unit announced, until the watch is dropped.
-    pub(super) async fn watch(&self, path: &str) -> Result<Watch, BusError> {
+    /// Has changes of a unit announced, until the watch is dropped. A direct connection needs none.
+    pub(super) async fn watch(&self, path: &str) -> Result<Option<Watch>, BusError> {
+        if self.is_direct() {
+            return Ok(None);
+        }
         let rule = format!(
             "type='signal',sender='{SYSTEMD}',path='{path}',interface='{PROPERTIES}',member='PropertiesChanged'"
         );
         self.add_match(&rule).await?;
-        Ok(Watch { connection: self.connection.clone(), rule })
+        Ok(Some(Watch { connection: self.connection.clone(), rule }))
     }
 
     async fn add_match(&self, rule: &str) -> Result<(), BusError> {

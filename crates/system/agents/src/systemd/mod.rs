@@ -7,9 +7,11 @@
 
 mod bus;
 mod deadlock;
+mod fallback;
 pub mod logind;
 mod overrides;
 mod permits;
+mod private_socket;
 mod sender;
 #[cfg(test)]
 mod sender_tests;
@@ -32,6 +34,7 @@ use crate::process::wait_for;
 use crate::run::readable;
 use crate::{Outcome, Status, exit_code};
 use bus::{Bus, BusError, Signal, Signals, UnitState};
+pub use fallback::Contact;
 use overrides::Overrides;
 pub use stop::StopHints;
 use units::Unit;
@@ -59,6 +62,8 @@ pub struct Systemd(Arc<Inner>);
 struct Inner {
     /// Address of the bus; none: the system's.
     address: Option<String>,
+    /// In place of systemd's own.
+    private_socket: Option<std::path::PathBuf>,
     bus: tokio::sync::Mutex<Option<Arc<Bus>>>,
     was_reached: AtomicBool,
     overrides: Overrides,
@@ -133,6 +138,7 @@ impl Systemd {
     fn at(address: &str, drop_ins: &std::path::Path) -> Systemd {
         Systemd(Arc::new(Inner {
             address: Some(address.to_owned()),
+            private_socket: Some(drop_ins.with_file_name("private")),
             overrides: Overrides::below(drop_ins),
             guards: Guards::below(drop_ins),
             ..Inner::default()
@@ -218,7 +224,7 @@ impl Systemd {
         if let Some(bus) = known.as_ref().filter(|bus| bus.is_open()) {
             return Ok(bus.clone());
         }
-        let bus = Arc::new(Bus::connect(self.0.address.as_deref()).await?);
+        let bus = Arc::new(self.connect().await?);
         *known = Some(bus.clone());
         self.0.was_reached.store(true, Ordering::Relaxed);
         Ok(bus)

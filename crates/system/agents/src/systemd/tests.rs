@@ -47,6 +47,8 @@ struct World {
     /// They have no main process then.
     stop: Option<(&'static str, u64, i32, i32)>,
     connections: Vec<Connection>,
+    /// No call is answered.
+    is_stopped: bool,
 }
 
 #[derive(Clone)]
@@ -59,9 +61,14 @@ fn path_of(unit: &str) -> String {
 impl Fake {
     /// Listens at a socket in `directory`.
     fn listen(directory: &Path) -> (Fake, Systemd) {
-        let fake = Fake(Arc::default());
         let socket = directory.join("bus");
-        let listener = tokio::net::UnixListener::bind(&socket).unwrap();
+        let systemd = Systemd::at(&format!("unix:path={}", socket.display()), &directory.join("units"));
+        (Fake::at(&socket), systemd)
+    }
+
+    fn at(socket: &Path) -> Fake {
+        let fake = Fake(Arc::default());
+        let listener = tokio::net::UnixListener::bind(socket).unwrap();
         let serving = fake.clone();
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
@@ -75,8 +82,7 @@ impl Fake {
                 });
             }
         });
-        let systemd = Systemd::at(&format!("unix:path={}", socket.display()), &directory.join("units"));
-        (fake, systemd)
+        fake
     }
 
     fn unit(&self, name: &str, load: &'static str, active: &'static str, script: Script) {
@@ -90,7 +96,10 @@ impl Fake {
     async fn serve(&self, connection: Connection) {
         let mut messages = MessageStream::from(&connection);
         while let Some(Ok(message)) = messages.next().await {
-            if message.message_type() == zbus::message::Type::MethodCall {
+            while lock(&self.0).is_stopped {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+            if message.message_type() == zbus::message::Type::MethodCall && !connection.is_closed() {
                 self.answer(&connection, &message).await;
             }
         }
@@ -181,7 +190,7 @@ impl Fake {
     }
 
     fn property(&self, path: &str, property: &str) -> Variant<'static> {
-        if path.starts_with("/job/") {
+        if path.starts_with("/job/") || property == "Version" {
             return Variant::from("running");
         }
         let world = lock(&self.0);
@@ -661,4 +670,26 @@ fn without_a_bus_that_is_what_is_said() {
         assert!(outcome.exit_reason.starts_with("No DBus connection: "), "{outcome:?}");
     }
     assert_eq!(runtime.block_on(systemd.run("x", "promote", LONG, None)).status, Status::Unsupported);
+}
+
+#[tokio::test]
+async fn rule_4_6_8_the_private_socket_is_used_while_the_bus_hangs() {
+    let directory = tempfile::tempdir().unwrap();
+    let ((bus, systemd), private) =
+        (Fake::listen(directory.path()), Fake::at(&directory.path().join("private")));
+    [&bus, &private]
+        .iter()
+        .for_each(|it| it.unit("a.service", "loaded", "active", Script::Ends("done", "active")));
+    assert_eq!((systemd.contact().await, private.calls()), (Contact::Works, Vec::new()));
+    lock(&bus.0).is_stopped = true;
+    for action in ["monitor", "reload"] {
+        let outcome = systemd.run("a", action, LONG, None).await;
+        assert_eq!((outcome.status, outcome.exit_code), (Status::Done, exit_code::OK), "{outcome:?}");
+    }
+    assert_eq!((systemd.contact().await, private.count("ReloadUnit")), (Contact::WithoutBus, 1));
+    lock(&bus.0).is_stopped = false;
+    while systemd.contact().await != Contact::Works {
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    assert_eq!(bus.count("ReloadUnit"), 0);
 }

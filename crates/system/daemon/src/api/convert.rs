@@ -110,7 +110,9 @@ pub(super) struct Frame {
     pub last_event: u64,
     pub plans: api::PlanTimes,
     pub problems: Vec<String>,
+    pub stale: Option<api::StaleView>,
     pub quorum: Option<messaging::QuorumDetails>,
+    pub has_device_vote: Option<bool>,
     /// The cluster's name.
     pub cluster: Option<String>,
 }
@@ -136,7 +138,8 @@ pub(super) fn status(status: NodeStatus, frame: Frame) -> api::Status {
         state: state.to_owned(),
         dc: status.dc,
         quorate: status.view.quorate,
-        quorum: frame.quorum.map(quorum),
+        quorum: frame.quorum.map(|it| quorum(it, frame.has_device_vote)),
+        stale: frame.stale,
         members: status.peers.into_iter().map(member).collect(),
         version: version(&status.cib_version),
         transition: status.transition.map(transition),
@@ -212,7 +215,7 @@ fn registered(device: RegisteredDevice) -> api::FenceDevice {
     api::FenceDevice { device: id, agent, parameters }
 }
 
-fn quorum(details: messaging::QuorumDetails) -> api::Quorum {
+fn quorum(details: messaging::QuorumDetails, device_votes: Option<bool>) -> api::Quorum {
     let device = details.device.as_ref().map(|device| {
         let state = match (device.alive, device.casts_vote) {
             (true, true) => "alive, votes for this partition",
@@ -228,6 +231,7 @@ fn quorum(details: messaging::QuorumDetails) -> api::Quorum {
         needed_votes: details.needed_votes,
         modes: details.modes().into_iter().map(str::to_owned).collect(),
         device,
+        device_votes,
     }
 }
 

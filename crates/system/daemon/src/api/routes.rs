@@ -136,17 +136,14 @@ pub(super) async fn change_cib(
 pub(super) async fn status(caller: Caller, Asked(query): Asked<api::StatusQuery>) -> Answer<Json<Status>> {
     let context = &caller.context;
     let problems = context.problems.iter().cloned().chain(context.evicted.problems());
-    let stalled = context.engine.as_ref().and_then(|engine| engine.stalled_for()).map(|time| {
-        format!(
-            "Corosync has not formed a membership for at least {} s, so this status is stale and nothing is recovered; \
-             check the network between all hosts, in both directions",
-            time.as_secs()
-        )
-    });
+    let stale = context.engine.as_deref().and_then(crate::staleness::current);
+    let problems = stale.iter().map(|it| it.text.clone()).chain(problems);
     let frame = convert::Frame {
         uptime_ms: u64::try_from(context.start.elapsed().as_millis()).unwrap_or(u64::MAX),
         last_event: context.journal.newest(),
-        problems: problems.chain(crate::stalls::problems()).chain(stalled).collect(),
+        problems: problems.chain(crate::stalls::problems()).collect(),
+        stale,
+        has_device_vote: context.engine.as_ref().and_then(|engine| engine.has_device_vote()),
         plans: context.journal.plan_times(),
         quorum: context.engine.as_ref().and_then(|engine| engine.quorum()),
         cluster: context.engine.as_ref().and_then(|engine| engine.cluster_name()).map(str::to_owned),

@@ -2,8 +2,11 @@
 
 mod calls;
 mod child;
+mod directories;
+pub(crate) mod fence_devices;
 mod record;
 pub(crate) mod strays;
+mod vitals;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,6 +25,7 @@ use crate::units::Units;
 use child::Child;
 use record::Past;
 pub(crate) use record::Record;
+use vitals::Vitals;
 
 /// Between two rounds of passive checks.
 const PERIOD: Duration = Duration::from_secs(300);
@@ -45,6 +49,7 @@ struct Checker {
     context: Context,
     record: Arc<Record>,
     units: Arc<Units>,
+    vitals: Arc<Vitals>,
     child: Child,
     /// Until the cluster has one.
     own_key: String,
@@ -75,10 +80,12 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
     tokio::spawn(follow(context.clone(), news));
     tokio::spawn(send_evidence(context.clone(), record.clone()));
     tokio::spawn(units.clone().serve(context.clone(), dues.clone()));
+    let vitals = Vitals::start(&context);
     let mut checker = Checker {
         context,
         record: record.clone(),
         units: units.clone(),
+        vitals: vitals.clone(),
         child: Child::default(),
         own_key: format!("{:020}-{}", record::now(), crate::setup::uuid()),
         key: String::new(),
@@ -96,6 +103,7 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
         tokio::select! {
             changed = dues.changed() => if changed.is_err() { return },
             () = units.changed.notified() => {}
+            () = vitals.changed.notified() => {}
             // a recovery goes first
             () = record.changed.notified() => drop(timeout(Duration::from_secs(2), ask(&checker.context, Request::WaitSettled)).await),
             () = sleep_until(checker.next_round.clamp(Instant::now() + Duration::from_secs(1), Instant::now() + TICK)) => {}
@@ -172,6 +180,9 @@ impl Checker {
         if is_due {
             self.round(due, false).await;
         }
+        if !orders.is_empty() {
+            self.vitals.update().await;
+        }
         for order in orders {
             self.obey(due, order).await;
         }
@@ -216,6 +227,7 @@ impl Checker {
         let is_complete = output.as_ref().is_ok_and(|it| it.hanging.is_empty());
         self.next_round = Instant::now() + if is_complete { PERIOD } else { self.retry };
         self.retry = if is_complete { RETRY } else { (self.retry * 2).min(PERIOD) };
+        output.iter().for_each(|it| self.vitals.set_resources(&it.resources));
         // a check that hangs is no repair
         self.record
             .with(|past| output.iter().filter(|_| is_complete).for_each(|it| past.compare(&it.resources)));
@@ -259,6 +271,7 @@ impl Checker {
                         record.with(|past| past.note_verified(&checked, issues, Vec::from_iter(own)));
                     });
                 }
+                self.vitals.fence_devices.check(is_meant).await;
                 while running.join_next().await.is_some() {}
             }
             Action::Alerts if self.context.engine.is_some() => {
@@ -336,6 +349,7 @@ impl Checker {
             ..HostChecks::default()
         };
         self.units.add_to(&mut report);
+        self.vitals.add_to(&mut report);
         let text = serde_json::to_string(&report).unwrap_or_default();
         report.resources.iter_mut().for_each(|it| it.monitors.clear());
         if always || self.sent.as_ref() != Some(&report) {

@@ -20,7 +20,7 @@ use super::views::{Ring, Views};
 use crate::Event;
 
 /// The group's name.
-const GROUP: &[u8] = b"systole";
+pub(super) const GROUP: &str = "systole";
 
 /// Shortest and longest pause before Corosync is asked again to take a message.
 const BACK_OFF: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(64));
@@ -90,7 +90,7 @@ extern "C" fn on_ring(_: Handle, ring: CpgRing, count: u32, hosts: *const u32) {
 pub(super) struct Connection {
     cpg: &'static ffi::Cpg,
     handle: Handle,
-    descriptor: i32,
+    pub descriptor: i32,
     pub local: u32,
 }
 
@@ -119,16 +119,44 @@ impl Connection {
         Ok(connection)
     }
 
-    /// Joins the group; `TRY_AGAIN` while Corosync forms a ring.
-    pub fn join(&self) -> Result<(), Code> {
+    /// Joins a group; `TRY_AGAIN` while Corosync forms a ring.
+    pub fn join(&self, group: &str) -> Result<(), Code> {
         // SAFETY: the handle is open and the name lives through the call
-        unsafe { (self.cpg.join)(self.handle, &group_name()) }.result()
+        unsafe { (self.cpg.join)(self.handle, &group_name(group)) }.result()
+    }
+
+    /// Sends a short message to the group.
+    pub fn send(&self, bytes: &[u8]) -> Result<(), Code> {
+        let vector = IoVector { base: bytes.as_ptr().cast(), length: bytes.len() };
+        // SAFETY: the handle is open, and the vector and its bytes live through the call
+        unsafe { (self.cpg.mcast_joined)(self.handle, AGREED, &vector, 1) }.result()
+    }
+
+    /// Takes all that has been delivered, and returns the messages of this process.
+    pub fn own_messages(&self) -> Result<Vec<Vec<u8>>, Code> {
+        // SAFETY: the handle is open
+        let code = unsafe { (self.cpg.dispatch)(self.handle, ffi::DISPATCH_ALL) };
+        code.result().or_else(|code| if code.is_passing() { Ok(()) } else { Err(code) })?;
+        let own = |heard| match heard {
+            Heard::Message { from, bytes } if from == (self.local, std::process::id()) => Some(bytes),
+            _ => None,
+        };
+        Ok(HEARD.take().into_iter().filter_map(own).collect())
+    }
+
+    /// Leaves the group. The connection must not be used afterwards.
+    pub fn close(&self, group: &str) {
+        // SAFETY: the handle is open
+        unsafe {
+            (self.cpg.leave)(self.handle, &group_name(group));
+            (self.cpg.finalize)(self.handle);
+        }
     }
 }
 
-fn group_name() -> CpgName {
-    let mut name = CpgName { length: u32::try_from(GROUP.len()).unwrap_or(0), value: [0; 128] };
-    name.value[..GROUP.len()].copy_from_slice(GROUP);
+fn group_name(group: &str) -> CpgName {
+    let mut name = CpgName { length: u32::try_from(group.len()).unwrap_or(0), value: [0; 128] };
+    name.value[..group.len()].copy_from_slice(group.as_bytes());
     name
 }
 
@@ -273,7 +301,6 @@ impl Member {
 
     fn tell_view(&mut self) {
         if let Some(view) = self.views.take_news() {
-            self.board.views.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
             self.tell(Event::View(view));
         }
     }
@@ -342,13 +369,6 @@ impl Member {
                 }
             }
         }
-        let (cpg, handle) = (self.connection.cpg, self.connection.handle);
-        self.calls.during(|| {
-            // SAFETY: the handle is open, and not used after this
-            unsafe {
-                (cpg.leave)(handle, &group_name());
-                (cpg.finalize)(handle);
-            }
-        });
+        self.calls.during(|| self.connection.close(GROUP));
     }
 }

@@ -9,14 +9,14 @@
 //! ```
 //!
 //! `views` says how Corosync's ring, group and quorum become one view; `fragments` how large messages travel;
-//! `ring` how silent hosts are found and the ring is hurried.
+//! `ring` how silent hosts are found and the ring is hurried; `echo` how a host finds out that it receives nothing.
 
 mod calls;
 mod configuration;
 mod diagnosis;
 mod dlm;
+mod echo;
 mod ffi;
-mod forming;
 mod fragments;
 mod group;
 mod hurry;
@@ -156,7 +156,7 @@ struct Shared {
     outgoing: Arc<Outgoing>,
     board: Arc<Board>,
     calls: [Arc<Calls>; 4],
-    wakers: [Arc<Waker>; 4],
+    wakers: [Arc<Waker>; 5],
     /// All configured nodes, as they are now.
     peers: Mutex<Vec<Peer>>,
     /// Orders for the thread of `ring`, once it runs.
@@ -165,8 +165,10 @@ struct Shared {
     token: AtomicU64,
     /// See [`Engine::dead_links`].
     dead_links: Mutex<Vec<(NodeId, u8)>>,
-    /// Since when a membership may have been forming, and how long that may take: see [`Engine::stalled_for`].
-    forming: Mutex<Option<(Instant, Duration)>>,
+    /// See [`Engine::stalled_for`].
+    echo: echo::Echo,
+    /// A quorum device is configured, whether or not its daemon runs.
+    has_quorum_device: AtomicBool,
     /// The end was told; nothing may follow it.
     ended: Arc<AtomicBool>,
 }
@@ -178,12 +180,13 @@ impl Shared {
             outgoing: Arc::default(),
             board: Arc::default(),
             calls: Default::default(),
-            wakers: [waker()?, waker()?, waker()?, waker()?],
+            wakers: [waker()?, waker()?, waker()?, waker()?, waker()?],
             peers: Mutex::default(),
             hurry: OnceLock::new(),
             token: AtomicU64::new(0),
             dead_links: Mutex::default(),
-            forming: Mutex::default(),
+            echo: echo::Echo::default(),
+            has_quorum_device: AtomicBool::new(false),
             ended: Arc::default(),
         })
     }
@@ -322,7 +325,9 @@ fn connect(
     listen(libraries.cmap, shared, quorum, cfg, events)?;
     follow_configuration(shared, cmap, configuration.clone(), events)?;
     watch_ring(shared, ring, events)?;
-    patience.until("cpg", || Ok(cpg.join()?))?;
+    patience.until("cpg", || Ok(cpg.join(group::GROUP)?))?;
+    let inner = shared.clone();
+    spawn("corosync-echo", move || inner.echo.run(libraries.cpg, &inner.wakers[4]))?;
     let member = Member::new(
         cpg,
         shared.outgoing.clone(),
@@ -486,9 +491,13 @@ impl Engine for Corosync {
         self.shared.dead_links.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
+    fn has_device_vote(&self) -> Option<bool> {
+        let registered = self.shared.board.details()?.device.map(|it| it.casts_vote);
+        registered.or(self.shared.has_quorum_device.load(Ordering::Relaxed).then_some(false))
+    }
+
     fn stalled_for(&self) -> Option<Duration> {
-        let (since, usual) = (*self.shared.forming.lock().unwrap_or_else(PoisonError::into_inner))?;
-        Some(since.elapsed()).filter(|time| *time > usual)
+        self.shared.echo.missing_for(Instant::now())
     }
 
     /// Waits for the last messages to be handed over, but not for a Corosync that does not take them.

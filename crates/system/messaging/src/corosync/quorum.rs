@@ -18,8 +18,6 @@ pub(super) struct Board {
     /// What the CPG thread has not taken yet, oldest first.
     news: Mutex<Vec<RingQuorum>>,
     details: Mutex<Option<QuorumDetails>>,
-    /// How many views the CPG thread has passed on.
-    pub views: std::sync::atomic::AtomicU64,
 }
 
 impl Board {

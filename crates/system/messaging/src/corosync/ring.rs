@@ -11,7 +11,6 @@ use cluster::NodeId;
 use cluster::ring::{DEFAULT_QUORUM_DEVICE_TIMEOUT, RingEvent, RingTimes};
 
 use super::ffi::{self, Code};
-use super::forming::Forming;
 use super::hurry::{Hurry, Sample, Step};
 use super::keys::Keys;
 use super::pings::{Pace, Pings};
@@ -22,9 +21,6 @@ const REREAD: Duration = Duration::from_secs(20);
 
 /// Between two samples while the ring is hurried.
 const SAMPLE: Duration = Duration::from_millis(15);
-
-/// A membership that forms sooner is never reported as stalled.
-const SHORTEST_STALL: Duration = Duration::from_secs(15);
 
 /// knet's limit.
 const LINKS: u8 = 8;
@@ -52,20 +48,12 @@ pub(super) struct RingWatch {
     local: NodeId,
     hosts: BTreeMap<NodeId, Pings>,
     looked_at: Instant,
-    forming: Forming,
 }
 
 impl RingWatch {
     pub fn open(cmap: &'static ffi::Cmap, local: NodeId) -> Result<RingWatch, Code> {
         let (keys, statistics) = (Keys::open(cmap)?, Keys::statistics(cmap)?);
-        Ok(RingWatch {
-            keys,
-            statistics,
-            local,
-            hosts: BTreeMap::new(),
-            looked_at: Instant::now(),
-            forming: Forming::default(),
-        })
+        Ok(RingWatch { keys, statistics, local, hosts: BTreeMap::new(), looked_at: Instant::now() })
     }
 
     pub fn token(&self) -> Option<u64> {
@@ -77,16 +65,6 @@ impl RingWatch {
         let mut known: Option<Settings> = None;
         while !shared.wakers[0].is_closed() {
             let is_due = known.as_ref().is_none_or(|known| known.read_at.elapsed() > REREAD);
-            if let Some(known) = &known {
-                // Corosync holds up calls while it synchronizes a membership, so a pass that does not end counts too
-                let since = self.forming.since().unwrap_or_else(Instant::now);
-                let usual =
-                    Duration::from_millis(known.times.timeout() + known.quorum_delay).max(SHORTEST_STALL);
-                *shared.forming.lock().unwrap_or_else(PoisonError::into_inner) = Some((since, usual));
-                if is_due || self.forming.since().is_some() {
-                    self.sample_forming(shared);
-                }
-            }
             if is_due && let Some(settings) = self.settings() {
                 if known.as_ref().is_none_or(|known| known.times != settings.times) {
                     shared.token.store(settings.times.token, Ordering::Relaxed);
@@ -100,6 +78,8 @@ impl RingWatch {
                 }
                 *shared.dead_links.lock().unwrap_or_else(PoisonError::into_inner) =
                     self.dead_links(&settings.links);
+                shared.echo.set_times(settings.times, settings.quorum_delay);
+                shared.has_quorum_device.store(settings.quorum_delay > 0, Ordering::Relaxed);
                 known = Some(settings);
             }
             let Some(settings) = known.as_ref().filter(|known| !known.links.is_empty()) else {
@@ -148,16 +128,6 @@ impl RingWatch {
             has_dlm,
             read_at: Instant::now(),
         })
-    }
-
-    fn sample_forming(&mut self, shared: &Shared) {
-        // read first, so that the counter has all attempts that have led to the last view
-        let views = shared.board.views.load(Ordering::Relaxed);
-        let begun = match &self.statistics {
-            Some(statistics) => statistics.number("stats.srp.gather_entered"),
-            None => self.keys.number("runtime.totem.pg.mrp.srp.gather_entered"),
-        };
-        self.forming.sample(views, begun, Instant::now());
     }
 
     fn dead_links(&self, links: &[u8]) -> Vec<(NodeId, u8)> {
