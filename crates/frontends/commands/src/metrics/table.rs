@@ -4,7 +4,7 @@
 pub const METRICS: &[(&str, &[&str], &str)] = &[
     ("up", &[], "1 if the daemon on this node responds."),
     ("problems", &[], "Number of active problems, as in systole status."),
-    ("service_up", &["service"], "1 if a service is up; absent while it is disabled."),
+    ("service_up", &["service"], "1 if a service is up; absent while it is disabled, or the view is stale."),
     (
         "service_monitored",
         &["service"],

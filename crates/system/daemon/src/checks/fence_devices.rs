@@ -95,7 +95,7 @@ impl FenceDevices {
         sleep(PERIODIC_OFFSET * self.rank()).await;
         for round in 1_u64.. {
             sleep(INTERVAL).await;
-            if round % ALL_EVERY == 0 {
+            if round.is_multiple_of(ALL_EVERY) {
                 self.check(|_| true).await;
             } else if !lock(&self.failures).is_empty() {
                 self.check(|id| lock(&self.failures).contains_key(id)).await;
