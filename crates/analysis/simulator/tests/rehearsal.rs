@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 use cib::iso8601::DateTime;
-use simulator::rehearsal::Failure::{self, Cut, Device, Link, Power, QuorumDevice, Service};
+use simulator::rehearsal::Failure::{self, Carrier, Cut, Device, Link, Power, QuorumDevice, Service};
 use simulator::rehearsal::Verdict::{Fails, Survives, Unknown};
 use simulator::rehearsal::{Conditions, Outcome, Quorum, Rehearsal, Start};
 
@@ -393,4 +393,100 @@ fn a_very_long_monitor_interval_counts_in_full_without_being_simulated() {
     assert_down_for(&after(&cluster, Service, "b"), quick - 1000 + INTERVAL);
     let together = cluster.suffer_each(&["a", "b"].map(|id| Service(id.to_owned())));
     assert_down_for(&together[1], quick - 1000 + INTERVAL);
+}
+
+const TIE_BREAKER: &str = "property fencing-tie-breaker=true";
+const HEAD_START: u64 = 5000;
+const VIP: &str = "primitive vip IPaddr2 params ip=192.0.2.1 op monitor interval=10s";
+const FOLLOWS_LINK: &str = "location link vip rule 50000: not_defined systole-link-vip";
+
+/// The host that is left after the link between two breaks.
+#[track_caller]
+fn survivor(lines: &[&str], states: &str) -> String {
+    let outcome = after(&begin(&[&[FENCE, STICKY, TIE_BREAKER], lines].concat(), states, None).0, Link, "n2");
+    assert_eq!((outcome.verdict, outcome.fencings.len()), (Survives, 1), "{outcome:#?}");
+    outcome.fencings[0].by.clone().unwrap()
+}
+
+#[test]
+fn the_tie_breaker_lets_the_host_that_serves_survive() {
+    let other = "primitive other Dummy op monitor interval=10s";
+    assert_eq!(survivor(&[WEB], "web|"), "n1");
+    assert_eq!(survivor(&[WEB], "|web"), "n2");
+    assert_eq!(survivor(&[WEB, other], "other|web"), "n1");
+    assert_eq!(survivor(&[WEB, other], "web|other"), "n1");
+    assert_eq!(survivor(&[&format!("{WEB} meta priority=5"), other], "other|web"), "n2");
+    assert_eq!(survivor(&[DB], "db master-db=5|db* master-db=10"), "n2");
+}
+
+#[test]
+fn a_host_without_its_clients_link_loses_the_race_but_still_fences() {
+    let (down, stays) = ("systole-link-vip=down", "location stays web inf: n1");
+    assert_eq!(survivor(&[WEB, stays], &format!("web {down}|")), "n2");
+    assert_eq!(survivor(&[WEB], &format!("web {down}|{down}")), "n1");
+    let time = |state: &str| {
+        let outcome =
+            after(&cluster(&[FENCE, WEB, STICKY, TIE_BREAKER], &format!("web|{state}")), Power, "n1");
+        outcome.outages[0].time.unwrap()
+    };
+    assert!(time(down).abs_diff(time("") + 2 * HEAD_START) <= SLACK);
+}
+
+#[test]
+fn the_tie_breaker_costs_nothing_with_a_third_vote() {
+    let device = Quorum { device_votes: Some(1), device_timeout: 30_000, ..Quorum::default() };
+    let ours = [TIE_BREAKER, "property priority-fencing-delay=5s", "rsc_defaults priority=1"];
+    for (states, quorum, cost) in [("web|", None, HEAD_START), ("web||", None, 0), ("web|", Some(device), 0)]
+    {
+        let time = |settings: &[&str]| {
+            let cluster = begin(&[&[FENCE, WEB, STICKY], settings].concat(), states, quorum.clone()).0;
+            after(&cluster, Power, "n1").outages[0].time.unwrap()
+        };
+        assert!(time(&ours).abs_diff(time(&[]) + cost) <= SLACK, "{states} {quorum:?}");
+    }
+}
+
+#[test]
+fn a_delay_of_the_device_overrides_the_tie_breaker() {
+    let device = format!("{FENCE} params pcmk_delay_base=n1:5s");
+    let outcome = after(&cluster(&[&device, WEB, STICKY, TIE_BREAKER], "|web"), Link, "n2");
+    assert_eq!((outcome.verdict, ends(&outcome).as_str()), (Survives, "web: n1"));
+}
+
+#[test]
+fn an_address_leaves_a_link_without_a_carrier() {
+    let lines = [FENCE, VIP, STICKY, FOLLOWS_LINK];
+    let outcome = after(&cluster(&lines, "vip||"), Carrier, "n1");
+    assert_eq!((outcome.verdict, outcome.fencings.len()), (Survives, 0));
+    assert_eq!(after(&cluster(&lines, "vip||"), Carrier, "n2"), Outcome::default());
+    assert_eq!(ends(&after(&cluster(&lines, "vip|systole-link-vip=down|"), Carrier, "n1")), "vip: n3");
+    let nowhere = cluster(&lines, "vip|systole-link-vip=down");
+    let outcome = after(&nowhere, Carrier, "n1");
+    assert!(outcome.verdict == Fails && ends(&outcome).contains("vip stays on n1"), "{outcome:#?}");
+    assert_eq!(after(&nowhere, Power, "n1").verdict, Fails);
+}
+
+#[test]
+fn an_address_without_the_rule_depends_on_a_ping_resource() {
+    let outcome = after(&cluster(&[FENCE, VIP, STICKY], "vip||"), Carrier, "n1");
+    assert!(
+        outcome.verdict == Unknown && ends(&outcome).contains("does not follow its link"),
+        "{outcome:#?}"
+    );
+    let ping = "primitive ping ocf:pacemaker:ping op monitor interval=10s\nclone pings ping\nlocation l vip rule -inf: pingd lt 1";
+    let outcome = after(&cluster(&[FENCE, VIP, STICKY, ping], "vip pingd=1|pingd=1"), Carrier, "n1");
+    assert_eq!((outcome.verdict, ends(&outcome).as_str()), (Survives, "vip: n2"));
+}
+
+#[test]
+fn a_primary_follows_its_address_only_to_a_replica_that_can_be_promoted() {
+    let with = "colocation with inf: vip dbs:Promoted\norder after dbs:promote vip:start";
+    let end = |score: &str| {
+        let states = format!("db* vip master-db=1001|db master-db={score}");
+        ends(&after(&cluster(&[FENCE, DB, VIP, STICKY, FOLLOWS_LINK, with], &states), Carrier, "n1"))
+    };
+    assert_eq!(end("1000"), "dbs: n2; vip: n2");
+    // the database is not interrupted
+    assert!(end("-1").starts_with("vip: vip stays on n1"), "{}", end("-1"));
+    assert!(end("-1000").starts_with("vip: vip stays on n1"), "{}", end("-1000"));
 }

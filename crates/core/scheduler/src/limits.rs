@@ -25,6 +25,8 @@ pub struct Limits {
     pub blocking: BTreeSet<String>,
     /// The managed primitives of clones with `notify=true`.
     pub notifying: BTreeSet<String>,
+    /// The `priority` of each resource that has one.
+    pub priorities: BTreeMap<String, i32>,
     /// Epoch seconds at which a rule may change these values.
     pub valid_until: Option<i64>,
 }
@@ -81,10 +83,19 @@ impl Limits {
         let notifying =
             model.resources.iter().filter(|(id, it)| it.managed && model.resources[model.top_of(*id)].notify);
         let notifying = notifying.map(|(_, it)| it.printable_id().to_string()).collect();
+        let priorities = model.resources.values().filter(|it| it.priority != Score::ZERO);
+        let priorities = priorities.map(|it| (it.printable_id().to_string(), it.priority.value())).collect();
         let blocking = blocking_resources(&mut model);
         let valid_until = model.recheck_by;
-        let mut limits =
-            Limits { watched, with_threshold, blocking, notifying, valid_until, ..Limits::default() };
+        let mut limits = Limits {
+            watched,
+            with_threshold,
+            blocking,
+            notifying,
+            priorities,
+            valid_until,
+            ..Limits::default()
+        };
         for (index, node) in model.node_order.iter().enumerate() {
             limits.nodes.insert(model.nodes[*node].id.to_string(), node_facts(&model, *node, index));
         }

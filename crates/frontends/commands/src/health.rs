@@ -8,6 +8,7 @@ use cib::options::NoQuorumPolicy;
 use cluster_types::ExecutionStatus;
 use cluster_types::fencing::devices::Devices;
 use cluster_types::fencing::outlook::{self, NodeOutlook};
+use cluster_types::fencing::race::Race;
 use cluster_types::fencing::{EXECUTOR_LOST, NO_DEVICE, OWNER_LOST, TARGET_RETURNED, WATCHDOG_DEVICE};
 use view::health::Health;
 use view::why::{Cause, Complaint, Facts, FenceTrouble, FencingLoop, Unproven, Votes};
@@ -56,6 +57,13 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
         Some(quorum) => quorum.device.is_none() && quorum.modes.iter().any(|it| it == "two_node"),
         None => options.no_quorum_policy == NoQuorumPolicy::Ignore && configuration.node_names().len() == 2,
     };
+    if let Some(quorum) = live.and_then(|it| it.quorum.as_ref()) {
+        let ignores_quorum = options.no_quorum_policy == NoQuorumPolicy::Ignore;
+        let pair = <[String; 2]>::try_from(configuration.node_names()).ok();
+        let is_tie = pair.and_then(|it| devices.race(&it)).is_some_and(|it| it.0 == Race::Tie);
+        facts.has_third_vote = quorum.device.is_some() && !ignores_quorum;
+        facts.devices_tie = is_tie && (survives_split || ignores_quorum);
+    }
     for node in outlooks(configuration, cib, &devices, watchdog) {
         let is_tested = || {
             record::proven(configuration, &devices, &node.node, history).is_ok()

@@ -113,6 +113,7 @@ pub fn remove_own_settings(document: &mut Document) {
                     | "service-check"
                     | "early-fencing"
                     | "early-fencing-hurry"
+                    | "fencing-tie-breaker"
                     | "interlock"
             )
         )

@@ -111,6 +111,9 @@ fn init(name: &str, how: &How) -> cluster::Result<()> {
     if how.dry_run {
         return Ok(());
     }
+    if let Err(problem) = fencing::tie_breaker::enable() {
+        eprintln!("Warning: fencing-tie-breaker was not set: {problem}. 'systole fence setup' tries again.");
+    }
     println!("The cluster {name} is running, with {} as its first node.", host_name());
     welcome(&places)
 }

@@ -6,6 +6,7 @@
 pub mod access;
 pub mod catalog;
 pub mod checks;
+pub mod client_link;
 pub mod clones;
 pub mod configuration;
 pub mod constraints;
@@ -96,6 +97,8 @@ pub enum Change {
     DeleteResources { resources: Vec<String> },
     /// Replaces a constraint for the same resource and node.
     AddLocation(Location),
+    /// A rule by which an address prefers the nodes that clients can reach.
+    AddNetworkRule { address: String, follows: client_link::Follows },
     /// An order of two resources.
     AddOrder(Order),
     /// A colocation of two resources.
@@ -166,6 +169,9 @@ pub fn apply_with(
             .map(|()| wish.write(configuration)),
         Change::DeleteResources { resources } => resources::delete(configuration, resources, review),
         Change::AddLocation(location) => constraints::add_location(configuration, location, review),
+        Change::AddNetworkRule { address, follows } => {
+            client_link::add_rule(configuration, address, *follows, review)
+        }
         Change::AddOrder(order) => constraints::add_order(configuration, order, review),
         Change::AddColocation(colocation) => constraints::add_colocation(configuration, colocation, review),
         Change::AddTicketConstraint(ticket) => constraints::add_ticket(configuration, ticket, review),

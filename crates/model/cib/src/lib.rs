@@ -6,6 +6,7 @@
 #![warn(clippy::iter_over_hash_type)]
 
 pub mod acl;
+pub mod client_link;
 pub mod config;
 pub mod difference;
 pub mod digest;

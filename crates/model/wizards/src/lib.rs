@@ -9,7 +9,7 @@ mod catalog;
 mod parts;
 
 pub use answers::{Answers, Mistake};
-pub use catalog::{ALL, SERVICE, UnitNeeds, service_parts};
+pub use catalog::{ALL, SERVICE, UnitNeeds, gateway_id, gateway_parts, service_parts};
 
 use change::{Change, Pair};
 

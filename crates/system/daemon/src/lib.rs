@@ -17,6 +17,7 @@ mod blocking;
 mod changes;
 mod checkpoint;
 mod checks;
+mod client_links;
 mod directories;
 mod directory;
 mod disk_thread;

@@ -51,6 +51,10 @@ pub(super) fn all(cluster: &Rehearsal, present: Option<&Catalog>) -> Vec<String>
             "resources with fast-detection have a process, unit, address or mount to watch; the status does not confirm that",
         ),
         (
+            !base.links.addresses.is_empty() && !base.links.measured.is_empty(),
+            "ping and ethmonitor resources watch the clients' link, and report 0 without it",
+        ),
+        (
             parts().any(|it| it.is_promotable),
             "promotion scores stay as they are, and a promotion succeeds; real agents may refuse it or choose another node",
         ),

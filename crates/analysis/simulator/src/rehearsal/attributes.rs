@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cib::client_link::{LINK_PREFIX, is_connectivity_agent};
 use cib::value::{HealthScores, Score, parse_score};
 use cluster::{AttributeUpdate, Phase, Request};
 use scheduler::model::Model;
@@ -92,11 +93,9 @@ impl AgentValues {
         }
         let mut movable = in_rules(document);
         movable.retain(|name| !is_score(name) && name != "pingd" && !name.starts_with("ethmonitor"));
+        movable.retain(|name| !name.starts_with(LINK_PREFIX));
         for id in model.resources.ids() {
-            if model.resources[id]
-                .agent()
-                .is_some_and(|it| matches!(&*it.kind, "ping" | "pingd" | "ethmonitor"))
-            {
+            if model.resources[id].agent().is_some_and(|it| is_connectivity_agent(&it.kind)) {
                 movable.remove(scheduler::state::parameters(model, id, None).get("name").map_or("", |it| it));
             }
         }

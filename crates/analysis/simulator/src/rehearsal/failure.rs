@@ -15,6 +15,8 @@ pub enum Failure {
     Cut(String),
     /// A host loses only its link to the other cluster nodes.
     Link(String),
+    /// A host loses only the link on which clients reach its floating addresses.
+    Carrier(String),
     /// A primitive ends without having been told to; it can be started again.
     Service(String),
 }
@@ -28,6 +30,7 @@ impl Failure {
             Failure::Power(_) => "power",
             Failure::Cut(_) => "network",
             Failure::Link(_) => "link",
+            Failure::Carrier(_) => "carrier",
             Failure::QuorumDevice => "quorum-device",
             Failure::Service(_) => "service",
         }
@@ -37,12 +40,12 @@ impl Failure {
     #[must_use]
     pub fn name(&self) -> &str {
         match self {
-            Failure::Device(name) | Failure::Service(name) => name,
+            Failure::Device(name) | Failure::Service(name) | Failure::Carrier(name) => name,
             _ => self.host().unwrap_or("qdevice"),
         }
     }
 
-    /// The host that fails, if one does.
+    /// The host that the cluster loses, if it loses one.
     #[must_use]
     pub fn host(&self) -> Option<&str> {
         let (Failure::Power(host) | Failure::Cut(host) | Failure::Link(host)) = self else { return None };
@@ -57,6 +60,7 @@ impl fmt::Display for Failure {
             Failure::Power(name) => write!(f, "{name} loses power"),
             Failure::Cut(name) => write!(f, "{name} loses all networks"),
             Failure::Link(name) => write!(f, "the cluster link to {name} breaks"),
+            Failure::Carrier(name) => write!(f, "{name} loses the clients' link"),
             Failure::QuorumDevice => write!(f, "the quorum device does not work"),
             Failure::Service(name) => write!(f, "{name} fails"),
         }

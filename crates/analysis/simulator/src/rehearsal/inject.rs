@@ -27,6 +27,9 @@ impl Rehearsal {
                 }
             }
             Failure::Service(part) => self.crash(part),
+            Failure::Carrier(host) => {
+                self.unplugged.extend(self.base.links.addresses.iter().map(|id| (host.clone(), id.clone())));
+            }
         }
     }
 
@@ -50,7 +53,7 @@ impl Rehearsal {
                 }
                 self.world.start(host);
             }
-            Failure::Service(_) => {}
+            Failure::Service(_) | Failure::Carrier(_) => {}
         }
     }
 

@@ -8,6 +8,7 @@ mod agents;
 mod assumptions;
 mod attributes;
 mod batch;
+mod carrier;
 mod census;
 mod conditions;
 mod failure;
@@ -54,6 +55,7 @@ pub struct Rehearsal {
     base: Arc<Base>,
     /// Hosts without a cluster link.
     cut: BTreeSet<String>,
+    unplugged: carrier::Unplugged,
     /// Cluster nodes that have failed, and when.
     lost: BTreeMap<String, u64>,
     /// The start of each host for which agents last set their attributes.
@@ -74,6 +76,7 @@ struct Base {
     /// See [`batch::dependents`].
     dependents: Vec<BTreeSet<usize>>,
     values: attributes::AgentValues,
+    links: carrier::ClientLinks,
     long_monitors: monitors::LongMonitors,
     /// Hosts that are down before any failure.
     offline: BTreeSet<String>,
@@ -106,6 +109,8 @@ impl Rehearsal {
         all.extend(hosts.iter().copied().chain(remotes).cloned().map(Failure::Power));
         all.extend(cuts.iter().copied().cloned().map(Failure::Cut));
         all.extend(links.copied().cloned().map(Failure::Link));
+        let carriers = cuts.iter().filter(|_| !self.base.links.addresses.is_empty());
+        all.extend(carriers.copied().cloned().map(Failure::Carrier));
         all.extend(parts.cloned().map(Failure::Service));
         all
     }
@@ -116,6 +121,7 @@ impl Rehearsal {
         let mut outcome;
         match failure {
             Failure::Cut(_) | Failure::Link(_) => (*self, outcome) = self.partition(failure),
+            Failure::Carrier(host) => outcome = self.lose_carrier(host),
             _ => outcome = self.play(failure),
         }
         if let Some(doubt) = failure.host().and_then(|_| self.quorum_doubt(&outcome)) {

@@ -132,6 +132,7 @@ impl Rehearsal {
         let is_gone = |host: &String| {
             let machine = self.world.machine_of(host);
             self.lost.contains_key(host)
+                || self.unplugged.iter().any(|it| it.0 == *host)
                 || self.lost.contains_key(machine)
                 || self.fencings(watch.begun).any(|it| it.target == *host)
         };
@@ -193,6 +194,9 @@ impl Rehearsal {
             && self.base.options.no_quorum_policy != NoQuorumPolicy::Ignore
         {
             return "the remaining nodes have no quorum".to_owned();
+        }
+        if let Some(reason) = self.stranded(id) {
+            return reason;
         }
         let part = &self.base.catalog.parts[id];
         let last_attempt =

@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use cib::options::NoQuorumPolicy;
 use cluster::fencing::method::Method;
 use cluster::fencing::race::Race;
+use view::why::{Manager, Remedy};
 
 use super::{Failure, Outcome, Rehearsal};
 
@@ -80,15 +81,14 @@ impl Rehearsal {
 fn open_race(one: End, other: End, is_random: bool) -> End {
     let differ = one.1.verdict != other.1.verdict;
     let (cluster, mut outcome) = std::cmp::max_by_key(one, other, |(_, outcome)| outcome.severity());
+    let hint = format!(
+        "for two nodes, run '{}' (docs/install/two-nodes.md)",
+        Remedy::TieBreaker.command(Manager::Systole)
+    );
     if !is_random {
-        outcome.doubt(
-            "both sides fence at the same moment, and both may go down; give one a head start with \
-             priority-fencing-delay or a pcmk_delay_base per node"
-                .to_owned(),
-        );
+        outcome.doubt(format!("both sides fence at the same moment, and both may go down; {hint}"));
     }
     if differ {
-        let hint = "favour one with priority-fencing-delay or a pcmk_delay_base per node";
         outcome.make_unknown(format!("it depends on which side wins the fence race; {hint}"));
     } else if is_random {
         outcome.note = Some(

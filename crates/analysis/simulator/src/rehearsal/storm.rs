@@ -79,8 +79,9 @@ impl Rehearsal {
         let random = &mut Random::new(seed);
         let hosts: Vec<&String> = self.members().map(|host| &host.name).collect();
         // hosts fail as often as services, however many of those there are
+        let repairable = self.failures().into_iter().filter(|it| !matches!(it, Failure::Carrier(_)));
         let (services, others): (Vec<_>, Vec<_>) =
-            self.failures().into_iter().partition(|failure| matches!(failure, Failure::Service(_)));
+            repairable.partition(|failure| matches!(failure, Failure::Service(_)));
         let mut at = 0;
         let mut draw = || {
             let host = String::clone(random.pick(&hosts)?);

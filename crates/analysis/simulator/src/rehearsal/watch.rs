@@ -61,9 +61,11 @@ impl Watch {
         let mut parts = catalog.locking.clone();
         let is_locked = !parts.is_empty() && cluster.are_locks_blocked();
         parts.extend(self.census.update(catalog, world).iter().map(|name| catalog.part_of(name).to_owned()));
+        parts.extend(cluster.unplugged.iter().map(|(_, address)| address.clone()));
         if !parts.is_empty() {
-            let now = catalog
+            let mut now = catalog
                 .places(world, |id| parts.contains(id) && !(is_locked && catalog.locking.contains(id)));
+            cluster.hide_unplugged(&mut now);
             parts.retain(|id| self.places.remove(id).as_ref() != now.get(id));
             self.places.extend(now);
         }

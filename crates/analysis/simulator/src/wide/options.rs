@@ -9,7 +9,7 @@ use random::Random;
 use super::cluster::{Cluster, Kind, Resource, pairs};
 
 /// Options that no seed sets, with the reason. Those that the cluster writes itself are exempt too.
-const EXEMPT: [(&[&str], &str); 8] = [
+const EXEMPT: [(&[&str], &str); 9] = [
     (&["agent-values", "accepted-findings"], "only commands read them"),
     (
         &[
@@ -21,6 +21,7 @@ const EXEMPT: [(&[&str], &str); 8] = [
         ],
         "the daemon reads them, not the node; machines::unit-guard and machines::service-check have them",
     ),
+    (&["fencing-tie-breaker"], "it only delays the fencing of two nodes; tests/rehearsal.rs has it"),
     (&["interlock"], "warn gives up the guarantee that the seeds check"),
     (&["name", "id", "description"], "they only label an operation"),
     (&["fencing-loop-action"], "every node has to return at the end; tests/clusters/health.rs has it"),

@@ -15,20 +15,23 @@ pub(super) fn advice(configuration: &Configuration, cib: &Cib, now: Clock) -> Ve
     let has_watchdog = options.fencing_watchdog_timeout != 0;
     let only_bmc =
         only_bmc(&devices, &configuration.node_names(), has_watchdog).filter(|_| options.fencing_enabled);
-    race(configuration, &devices).into_iter().chain(only_bmc).collect()
+    race(configuration, &devices)
+        .filter(|_| !options.fencing_tie_breaker)
+        .into_iter()
+        .chain(only_bmc)
+        .collect()
 }
 
 fn race(configuration: &Configuration, devices: &Devices) -> Option<Advice> {
     let nodes: [String; 2] = configuration.node_names().try_into().ok()?;
-    let (race, device) = devices.race(&nodes)?;
+    let (race, _) = devices.race(&nodes)?;
     if race != Race::Tie || has_priority_delay(configuration) && has_priorities(configuration) {
         return None;
     }
-    let longest = nodes.iter().map(|node| device.delays(node).1).max()?;
     Some(Advice::new(
         Topic::FenceRace,
         "two nodes can fence each other at the same moment: neither is delayed enough more than the other",
-        Remedy::Device(device.id.clone(), "pcmk_delay_max", format!("{}s", longest / 1000 + 15)),
+        Remedy::TieBreaker,
     ))
 }
 

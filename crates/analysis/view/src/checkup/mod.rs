@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::iso8601::{DateTime, Surroundings};
 use cib::value::parse_interval;
+use cluster_types::fencing::race::TIE_BREAKER;
 use xml::NodeId;
 
 use change::configuration::RESOURCE_TAGS;
@@ -189,7 +190,8 @@ fn has_priority_delay(configuration: &Configuration) -> bool {
     option(configuration, &["priority-fencing-delay"]).and_then(|it| parse_interval(&it)) > Some(0)
 }
 
-fn has_priorities(configuration: &Configuration) -> bool {
+/// Whether a resource or the defaults set a `priority`.
+pub fn has_priorities(configuration: &Configuration) -> bool {
     let sections = ["resources", "rsc_defaults"].into_iter().filter_map(|name| configuration.section(name));
     let sets = sections
         .flat_map(|it| configuration.descendants(it))
@@ -198,7 +200,8 @@ fn has_priorities(configuration: &Configuration) -> bool {
 }
 
 fn unused_priority_delay(configuration: &Configuration) -> Option<Advice> {
-    (has_priority_delay(configuration) && !has_priorities(configuration)).then(|| {
+    let breaks_ties = cib::value::is_true(option(configuration, &[TIE_BREAKER]).as_deref());
+    (has_priority_delay(configuration) && !has_priorities(configuration) && !breaks_ties).then(|| {
         Advice::new(
             Topic::UnusedPriorityDelay,
             "priority-fencing-delay is set, but no resource has a priority",

@@ -47,6 +47,7 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (42, &[Note], "An address and a service run on different nodes, and nothing ties them together."),
     (43, &[Warning], "The cluster cannot control a systemd unit, or does not manage its socket."),
     (44, &[Warning], "A service keeps data on a local disk."),
+    (45, &[Note], "An address does not leave a link that has lost its carrier."),
     (46, &[Note], "A systemd unit has no guard."),
     (47, &[Warning], "A unit's guard is lifted, cannot be installed, or has outlived its resource."),
     (48, &[Warning], "A service check cannot run."),

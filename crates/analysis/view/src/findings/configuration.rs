@@ -6,10 +6,14 @@ use cib::iso8601::Clock;
 
 use super::{Cluster, Finding, Local, Severity};
 use crate::checkup::{self, Advice, Topic};
-use crate::why::{Remedy, Risk};
+use crate::why::{Cause, Remedy, Risk};
 
 pub(super) fn findings(cluster: Cluster<'_>, local: &Local) -> Vec<Finding> {
-    [in_maintenance(cluster), advice(cluster.configuration, cluster.now, |_| true), mistakes(cluster, local)]
+    // the assessment of a running cluster has reported it, or knows better
+    let knows_race = cluster.health.facts.has_third_vote
+        || cluster.health.risks.iter().any(|it| it.cause == Cause::FenceRace);
+    let is_wanted = |topic| topic != Topic::FenceRace || !knows_race;
+    [in_maintenance(cluster), advice(cluster.configuration, cluster.now, is_wanted), mistakes(cluster, local)]
         .concat()
 }
 

@@ -2,6 +2,7 @@
 //! the part about the present, grouped into [`problems`].
 
 mod catalog;
+mod client_links;
 mod configuration;
 pub mod fencing;
 mod guards;
@@ -154,6 +155,8 @@ pub fn all(cluster: Cluster<'_>, live: Option<&api::Status>, local: &Local) -> V
     found.extend(live.into_iter().flat_map(|it| timing::findings(cluster, it, local.zone)));
     found.extend(configuration::findings(cluster, local));
     found.extend(guards::offer(cluster.configuration).filter(|_| cluster.manager() == Manager::Systole));
+    found
+        .extend(client_links::offer(cluster.configuration).filter(|_| cluster.manager() == Manager::Systole));
     for Finding { number, severity, .. } in &found {
         debug_assert!(
             FINDINGS.iter().any(|it| it.0 == *number && it.1.contains(severity)),

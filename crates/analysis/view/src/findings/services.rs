@@ -1,7 +1,9 @@
 //! The health assessment as findings.
 
 use super::{ACTIVE, COMPLAINT, Cluster, FAIL_COUNT, Finding, NO_FENCING, Severity};
+use crate::checkup::Topic;
 use crate::health;
+use crate::health::client_links::{CARRIER, GATEWAY};
 use crate::status::monitor::FailCount;
 use crate::why::{Cause, ClusterWait, Complaint, Manager, NodeTrouble, Remedy, Risk};
 
@@ -86,6 +88,8 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
     let kind = if let Cause::Host { issue, .. } = &it.cause { &*issue.kind } else { "" };
     let (number, why) = match (kind, it.cause.impact()) {
         _ if matches!(it.cause, Cause::Waiting { .. }) => (7, "it does not continue by itself"),
+        _ if it.cause == Cause::FenceRace => (Topic::FenceRace.number(), Topic::FenceRace.why()),
+        (CARRIER | GATEWAY, _) => (55, "clients may not reach it there"),
         ("boot", _) => (53, "it runs twice after the next boot"),
         ("control" | "socket", _) => (43, "the cluster cannot reliably start, monitor or stop it"),
         ("local-data", _) => (44, "after a move, clients get old data or none"),

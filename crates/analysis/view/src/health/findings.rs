@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cluster_types::fencing::race::HEAD_START;
+
 use super::service::{Service, is_disabled};
 use crate::why::run::Run;
 use crate::why::search::{trouble, unmanaged};
@@ -41,6 +43,17 @@ pub(super) fn of_failover(services: &[Service], is_wanted: fn(&Readiness) -> boo
 /// The problems among what the hosts have found, and the risks.
 pub(super) fn of_hosts(all: Vec<(Cause, Option<&str>)>) -> (Vec<Finding>, Vec<Finding>) {
     grouped(all.into_iter()).into_iter().partition(|it| it.cause.impact() == Some(api::Impact::Outage))
+}
+
+/// The risk that neither of two nodes survives a split.
+pub(super) fn fence_race(run: &Run<'_>) -> Option<Finding> {
+    let options = &run.model.options;
+    let online = Vec::from_iter(run.model.nodes.values().filter(|it| it.online && !it.is_pacemaker_remote()));
+    let [one, other] = online[..] else { return None };
+    let has_head_start = options.fencing_tie_breaker
+        || options.priority_fencing_delay >= HEAD_START && one.priority != other.priority;
+    (run.facts.devices_tie && options.fencing_enabled && !has_head_start)
+        .then(|| Finding { cause: Cause::FenceRace, resources: Vec::new() })
 }
 
 fn grouped<'n>(all: impl Iterator<Item = (Cause, Option<&'n str>)>) -> Vec<Finding> {

@@ -175,6 +175,11 @@ impl Table {
             let cell = |node: NodeId| {
                 let own = report(node);
                 let mut issues = own.as_ref().map_or_else(|it| vec![it.clone()], |it| it.issues.clone());
+                issues.extend(super::client_links::issue(
+                    &model.nodes[node],
+                    &subject.id,
+                    serving.contains(&node),
+                ));
                 let mut notes = Vec::new();
                 let accepts = |it: &HostIssue| subjects::accepts(model, subject.instances[0], &it.key());
                 // a running copy shows best where the service lives

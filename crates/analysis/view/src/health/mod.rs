@@ -4,6 +4,7 @@
 //! scheduler, the second one more for each host that runs a service.
 
 mod addresses;
+pub(crate) mod client_links;
 pub mod copies;
 mod differences;
 mod evidence;
@@ -201,6 +202,7 @@ fn of_run(mut run: Run<'_>) -> Health {
     failover::assess(&run, &evidence, &mut services, failover::WORK_LIMIT);
     let (outages, mut risks) = findings::of_hosts(evidence.findings(&run, &services));
     risks.extend(run.facts.stopped_roll.clone().map(|cause| Finding { cause, resources: Vec::new() }));
+    risks.extend(findings::fence_race(&run));
     let found = findings::present(&run, &shortcomings, &services);
     let (wished, mut problems) = found.into_iter().partition(|it| it.cause.is_requested());
     let pending = pending::take(&mut run.model, &mut problems);
@@ -208,7 +210,10 @@ fn of_run(mut run: Run<'_>) -> Health {
     excess::note_reported(&run, &outages, &mut services);
     let mut table = evidence.table;
     table.iter_mut().for_each(|it| excess::mark(it, &services));
-    problems.extend(outages);
+    // a lost link is known from the node's attributes too
+    let news =
+        Vec::from_iter(outages.into_iter().filter(|it| problems.iter().all(|known| known.cause != it.cause)));
+    problems.extend(news);
     problems.sort_by_key(|it| !it.cause.is_second_copy());
     let addresses = addresses::all(&mut run.model);
     let hosts = || run.model.nodes.values().filter(|node| !node.is_guest());

@@ -97,6 +97,7 @@ impl Service {
 pub(super) fn all(run: &Run<'_>) -> Vec<Service> {
     let mut all =
         Vec::from_iter(instances(&run.model).into_iter().map(|(id, instances)| assess(run, id, instances)));
+    super::client_links::note(run, &mut all);
     super::excess::note_known(run, &mut all);
     all
 }

@@ -65,6 +65,7 @@ impl Cause {
             ) => Risk::Interrupts,
             (
                 Cause::StopAll
+                | Cause::FenceRace
                 | Cause::NoQuorum { .. }
                 | Cause::Node { state: NodeTrouble::Joining | NodeTrouble::Rolling, .. },
                 _,

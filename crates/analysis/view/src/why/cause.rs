@@ -83,6 +83,8 @@ pub enum Cause {
         #[serde(flatten)]
         details: FencingLoop,
     },
+    /// After a split, both of two nodes would fence at the same moment.
+    FenceRace,
     /// The state of a node.
     Node { node: String, state: NodeTrouble },
     /// The node must be fenced first; `devices` could do it.
@@ -281,6 +283,7 @@ impl Cause {
     pub fn remedy(&self) -> Remedy {
         match self.clone() {
             Cause::NoFenceDevice { .. } => Remedy::AddFenceDevice,
+            Cause::FenceRace => Remedy::TieBreaker,
             Cause::ClusterMaintenance => Remedy::option("maintenance-mode", "false"),
             Cause::StopAll => Remedy::option("stop-all-resources", "false"),
             Cause::NoQuorum { missing, votes } => {

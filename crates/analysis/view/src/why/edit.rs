@@ -1,6 +1,7 @@
 //! What a remedy changes in the XML of a configuration, so that it can be checked and previewed like an administrator's change.
 
 use change::Configuration;
+use cluster_types::fencing::race::TIE_BREAKER;
 
 use super::remedy::{Remedy, Target};
 
@@ -52,9 +53,7 @@ impl Target for Configuration {
             Remedy::Meta(id, name, value) => {
                 configuration.set_meta(configuration.resource(id)?, &pair(name, value))
             }
-            Remedy::Device(id, name, value) => {
-                configuration.set_parameters(configuration.resource(id)?, &pair(name, value))
-            }
+            Remedy::TieBreaker => configuration.take(&Remedy::option(TIE_BREAKER, "true"))?,
             Remedy::AddOperation(id, action, values) => {
                 let operations = configuration.child_or_new(configuration.resource(id)?, "operations");
                 let own = configuration.free_id(&format!("{id}-{action}"));

@@ -21,6 +21,10 @@ pub struct Facts {
     pub votes: Option<Votes>,
     /// `None` without Corosync's figures.
     pub quorum: Option<quorum::Votes>,
+    /// A quorum device decides which side of a split may fence.
+    pub has_third_vote: bool,
+    /// Both of two nodes would fence after a split, and their devices act at the same moment.
+    pub devices_tie: bool,
     /// Nodes that `corosync.conf` does not have.
     pub leftovers: Vec<String>,
     /// The reports of the hosts; `None` for a saved CIB.

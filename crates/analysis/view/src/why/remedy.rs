@@ -1,6 +1,7 @@
 //! What mends a cause: the command to type, and the same as a change of the CIB, so that it can be tried on a copy.
 
 use api::shell_word;
+use cluster_types::fencing::race::{DEFAULT_HEAD_START, TIE_BREAKER};
 
 use super::cause::NodeTrouble;
 use crate::health::subjects::ACCEPTED;
@@ -58,8 +59,8 @@ pub enum Remedy {
     ResourceDefault(&'static str, String),
     /// A resource, and one of its meta attributes.
     Meta(String, &'static str, String),
-    /// A fence device, and one of its parameters.
-    Device(String, &'static str, String),
+    /// Decides the fence race of two nodes.
+    TieBreaker,
     /// A resource, the operation's name, and its other attributes.
     AddOperation(String, String, Vec<(&'static str, String)>),
     /// One attribute of an element, by tag and id. `pcs resource update` would reset the others.
@@ -177,6 +178,10 @@ impl Remedy {
         Some(match self {
             Remedy::Wait => "crm_mon".to_owned(),
             Remedy::ShowWarnings => "systole incidents".to_owned(),
+            Remedy::TieBreaker => format!(
+                "pcs resource defaults update priority=1; pcs property set priority-fencing-delay={}s",
+                DEFAULT_HEAD_START / 1000
+            ),
             Remedy::ShowFencing => "pcs stonith config".to_owned(),
             Remedy::AddFenceDevice => "pcs stonith create …".to_owned(),
             Remedy::TestFencing { node, status_only } => {
@@ -223,7 +228,7 @@ impl Remedy {
             }
             Remedy::ResourceDefault(name, value) => format!("pcs resource defaults update {name}={value}"),
             Remedy::Meta(id, name, value) => format!("pcs resource meta {id} {name}={value}"),
-            Remedy::Device(id, name, value) => format!("pcs stonith update {id} {name}={value}"),
+            Remedy::TieBreaker => format!("pcs property set {TIE_BREAKER}=true"),
             Remedy::AddOperation(id, action, values) => {
                 let values = String::from_iter(values.iter().map(|(name, value)| format!(" {name}={value}")));
                 format!("pcs resource op add {id} {action}{values}")

@@ -83,6 +83,7 @@ fn cause(it: &Cause) -> String {
         | Cause::NotAssessed
         | Cause::Waiting { .. }
         | Cause::Host { .. }
+        | Cause::FenceRace
         | Cause::Probing { .. }
         | Cause::BeingFenced { .. }
         | Cause::Unexplained { .. } => short(it),
@@ -321,6 +322,7 @@ fn short(it: &Cause) -> String {
         Cause::Bound { resource, node } => format!("{resource} is bound to {node}"),
         Cause::Host { node, issue } => format!("on {node}, {}", crate::plain::plain(&issue.text)),
         Cause::Unchecked { node, .. } => format!("{node} has not been checked"),
+        Cause::FenceRace => "two nodes can fence each other at the same moment".to_owned(),
         Cause::Detour { node } => format!("the checks of {node} fail"),
         Cause::Probing { node } => format!("probes are pending on {node}"),
         Cause::Silent { node } => format!("{node} is silent"),

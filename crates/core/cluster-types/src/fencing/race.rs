@@ -8,6 +8,12 @@ use super::outlook;
 /// The head start that wins.
 pub const HEAD_START: u64 = 2_000;
 
+/// The cluster option that decides the race of two nodes.
+pub const TIE_BREAKER: &str = "fencing-tie-breaker";
+
+/// Its head start without `priority-fencing-delay`: enough for a usual BMC or power switch to act.
+pub const DEFAULT_HEAD_START: u64 = 5_000;
+
 /// How a race ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Race {

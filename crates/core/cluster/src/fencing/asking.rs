@@ -100,7 +100,8 @@ impl Fencing {
         let (timeout, client) = (cx.options().fencing_timeout, DC_CLIENT.to_owned());
         let mut request = FenceRequest { target, action, timeout, delay: Some(delay), tolerance: 0, client };
         if request.takes_down() {
-            request.delay = request.delay.max(Some(self.repetition_delay(&request.target, cx)));
+            let delay = self.tie_breaker_delay(&request.target, cx).unwrap_or(delay);
+            request.delay = Some(delay.max(self.repetition_delay(&request.target, cx)));
         }
         self.start_fence(request, None, reason, waiting, cx);
     }

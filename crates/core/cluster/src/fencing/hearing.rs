@@ -117,6 +117,7 @@ impl Fencing {
 
     /// Called with a new view while the old one is still in force.
     pub fn before_view(&mut self, view: &View, cx: &mut Context) {
+        self.choose_favourite(view, cx);
         let arrived = view.members.iter().filter(|id| !cx.view().members.contains(id));
         self.hearing.arrived.extend(arrived.map(|id| (*id, cx.now.monotonic)));
         let Some(times) = self.hearing.times else { return };

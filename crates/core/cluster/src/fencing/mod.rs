@@ -31,6 +31,7 @@ mod rounds;
 mod scene;
 mod survivors;
 mod suspects;
+mod tie_breaker;
 mod waits;
 pub mod walk;
 
@@ -71,6 +72,9 @@ pub(crate) struct Fencing {
     /// Who waits here for operations, whoever owns them.
     waiting: BTreeMap<String, Vec<Waiting>>,
     counter: Counter,
+    /// This node served more than its peer when that left the view.
+    #[serde(default)]
+    is_favoured: bool,
     /// When this DC last planned a fencing that repeated the one before, in epoch milliseconds.
     repetitions: BTreeMap<NodeName, i64>,
     suspects: Suspects,
@@ -87,6 +91,7 @@ impl Fencing {
             hearing: Hearing::new(silences),
             waiting: BTreeMap::new(),
             counter: Counter::default(),
+            is_favoured: false,
             repetitions: BTreeMap::new(),
             suspects: Suspects::default(),
             lingering: None,

@@ -11,9 +11,10 @@ use change::{Change, Configuration, Pair};
 use client::Client;
 use wizards::{Answers, SERVICE};
 
+use super::gateway::Gateway;
 use super::hosts::{Copies, perform};
 use super::survey::Survey;
-use super::{primitives, refusal, short};
+use super::{parts, primitives, refusal, short};
 use crate::watch::Watch;
 use crate::{Problem, exit, service_guard};
 
@@ -41,6 +42,7 @@ pub struct Plan {
     keep: Vec<Copies>,
     address: Vec<Change>,
     service: Vec<Change>,
+    gateway: Option<Gateway>,
 }
 
 /// The answers of [`SERVICE`].
@@ -100,6 +102,9 @@ pub fn plan(
         return Err(refusal(format!("{}\n--force adds it anyway.", faults.join("\n"))));
     }
     plan.warnings.extend(faults);
+    if wanted.has("gateway") {
+        plan.watch_gateway(configuration, existing.is_some(), wanted.get("gateway"))?;
+    }
     if let Some(existing) = existing {
         return plan.update(configuration, existing, owner);
     }
@@ -113,6 +118,10 @@ pub fn plan(
         Some(it) if configuration.id(it) == format!("{}-address", plan.id) => plan.address.clear(),
         Some(it) => return Err(taken_address(configuration, it, &wanted)),
         None => {}
+    }
+    if !plan.address.is_empty() && !change::client_link::can_follow(configuration) {
+        plan.address.retain(|it| !matches!(it, Change::AddNetworkRule { .. }));
+        plan.warnings.push("with symmetric-cluster=false, the address does not follow its link".to_owned());
     }
     plan.check_ids(configuration, &survey)?;
     plan.place(&survey, node)?;
@@ -146,7 +155,26 @@ fn owner_of(configuration: &Configuration, address: &str) -> Option<xml::NodeId>
 }
 
 impl Plan {
-    /// For a unit that is a resource already, only the check and the boot sequence change.
+    fn watch_gateway(
+        &mut self,
+        configuration: &Configuration,
+        exists: bool,
+        host: &str,
+    ) -> Result<(), Problem> {
+        let address = match exists {
+            true => {
+                parts(configuration, &self.id, "address").first().map(|it| configuration.id(*it).to_owned())
+            }
+            false => self.ip.map(|_| format!("{}-address", self.id)),
+        };
+        let missing = || {
+            Problem::new(exit::USAGE, "a gateway can only be watched for a service with an address (--ip)")
+        };
+        self.gateway = Gateway::plan(configuration, &address.ok_or_else(missing)?, host)?;
+        Ok(())
+    }
+
+    /// For a unit that is a resource already, only the check, the gateway and the boot sequence change.
     fn update(
         mut self,
         configuration: &Configuration,
@@ -238,7 +266,7 @@ impl Plan {
     }
 
     pub fn changes_configuration(&self) -> bool {
-        !self.service.is_empty()
+        !self.service.is_empty() || self.gateway.is_some()
     }
 
     /// What happens on the hosts, a line each.
@@ -270,7 +298,12 @@ impl Plan {
 
     /// All changes of the configuration at once.
     pub fn edit(&self, configuration: &mut Configuration) -> Result<(), Problem> {
-        self.apply(configuration, self.address.iter().chain(&self.service))
+        let ping = self.gateway.iter().flat_map(|it| &it.clone);
+        self.apply(configuration, ping.chain(&self.address).chain(self.last_changes()))
+    }
+
+    fn last_changes(&self) -> impl Iterator<Item = &Change> {
+        self.service.iter().chain(self.gateway.iter().map(|it| &it.rule))
     }
 
     fn apply<'c>(
@@ -297,6 +330,9 @@ impl Plan {
         let (first, second) =
             if is_staged { (&self.address[..], &[][..]) } else { (&[][..], &self.address[..]) };
         let mut attempt = || {
+            if let Some(gateway) = &self.gateway {
+                gateway.start(watch, client_name, self.force)?;
+            }
             if is_staged {
                 watch.session.edit(client_name, |it| self.apply(it, first.iter()))?;
                 self.await_address(watch)?;
@@ -306,7 +342,7 @@ impl Plan {
                 (watch.say)("Stopping the copies that are not kept...");
             }
             perform(watch.session.client()?, UnitAction::Stop, &self.stop)?;
-            watch.session.edit(client_name, |it| self.apply(it, second.iter().chain(&self.service)))
+            watch.session.edit(client_name, |it| self.apply(it, second.iter().chain(self.last_changes())))
         };
         let Err(problem) = attempt() else {
             // without it, systemd would restart the unit unseen, and stop it before the cluster at a shutdown
@@ -316,9 +352,15 @@ impl Plan {
             return Ok(());
         };
         let group = Change::DeleteResources { resources: vec![format!("{}-group", self.id)] };
-        let remove =
-            |it: &mut Configuration| Ok::<_, Problem>(is_staged && change::apply(it, &group, true).is_ok());
-        let removed = watch.session.edit(client_name, remove).map(drop);
+        let added = Vec::from_iter(
+            is_staged.then_some(group).into_iter().chain(self.gateway.iter().map(Gateway::removal)),
+        );
+        let remove = |it: &mut Configuration| {
+            // the step that adds it may not have been reached
+            added.iter().for_each(|removal| drop(change::apply(it, removal, true)));
+            Ok::<_, Problem>(())
+        };
+        let removed = watch.session.edit(client_name, remove);
         Err(match removed.and(perform(watch.session.client()?, UnitAction::Enable, &self.disable)) {
             Ok(()) => problem.followed_by("The configuration and the boot sequence are as before."),
             Err(other) => problem.followed_by(&format!("Not everything could be undone: {other}")),

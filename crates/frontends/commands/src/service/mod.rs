@@ -1,6 +1,7 @@
 //! systemd units as services of the cluster, for `systole service` and the console (`docs/guides/service.md`).
 
 mod add;
+mod gateway;
 mod hosts;
 pub mod remove;
 mod survey;
@@ -9,6 +10,7 @@ use change::Configuration;
 
 use crate::{Problem, exit};
 pub use add::{Plan, plan};
+pub use gateway::gateway_of;
 
 fn refusal(text: impl Into<String>) -> Problem {
     Problem::new(exit::ERROR, text)

@@ -3,11 +3,11 @@
 use change::Configuration;
 use view::removal::{self, Progress, cannot_stop};
 
-use super::{parts, refusal};
+use super::{gateway_of, parts, refusal};
 use crate::watch::Watch;
 use crate::{Problem, clock, copies, service_guard};
 
-/// The service and its sockets, and its address unless other members of the group remain.
+/// The service and its sockets, and its address and gateway unless other members of the group remain.
 pub fn resources_of(configuration: &Configuration, service: xml::NodeId) -> Vec<String> {
     let id = configuration.id(service);
     let mut own = [parts(configuration, id, "socket"), vec![service]].concat();
@@ -16,7 +16,8 @@ pub fn resources_of(configuration: &Configuration, service: xml::NodeId) -> Vec<
         .container(service)
         .is_some_and(|it| configuration.primitives(it).len() == own.len() + address.len())
     {
-        own.extend(address);
+        own.extend(&address);
+        own.extend(address.iter().filter_map(|it| gateway_of(configuration, configuration.id(*it))));
     }
     own.into_iter().map(|it| configuration.id(it).to_owned()).collect()
 }

@@ -124,8 +124,13 @@ fn command(wish: &Wish, mask: &Mask) -> Option<String> {
 fn add_service(answers: &[Pair]) -> String {
     let value = |name| change::value_of(answers, name).unwrap_or_default().to_owned();
     let address = [value("ip"), value("cidr_netmask")].join("/").trim_end_matches('/').to_owned();
-    let options =
-        [("name", value("id")), ("ip", address), ("node", value("node")), ("check", value("check"))];
+    let options = [
+        ("name", value("id")),
+        ("ip", address),
+        ("gateway", value("gateway")),
+        ("node", value("node")),
+        ("check", value("check")),
+    ];
     let options = options
         .iter()
         .filter(|it| !it.1.is_empty())

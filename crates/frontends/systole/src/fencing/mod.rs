@@ -5,6 +5,7 @@ mod evacuation;
 mod outlook;
 mod setup;
 mod test;
+pub mod tie_breaker;
 
 use std::process::ExitCode;
 

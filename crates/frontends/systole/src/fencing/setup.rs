@@ -40,7 +40,12 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
                 "Fencing is off: a lost node may run its resources a second time. 'systole status' will keep warning about it."
             );
         }
-        Some(method @ ("watchdog" | "sbd")) => self_fencing(method, &parameters, arguments.restart, own)?,
+        Some(method @ ("watchdog" | "sbd")) => {
+            self_fencing(method, &parameters, arguments.restart, own)?;
+            if method == "sbd" && !arguments.dry_run {
+                break_ties()?;
+            }
+        }
         Some(agent) if agent.starts_with("fence_") => device(agent, &parameters, arguments.dry_run, own)?,
         Some(_) => {
             return Err(Problem::new(
@@ -108,6 +113,7 @@ fn device(agent: &str, parameters: &[&str], is_dry_run: bool, own: Run) -> Resul
     }
     // its monitor should check the path that a fencing takes
     own(&format!("pcs constraint location {id} rule score=1000 #uname ne {node}"), &[])?;
+    break_ties()?;
     own("pcs property set stonith-enabled=true", &[])?;
     println!(
         "{id} reports that {node} is on. To test that it can reset it, on another node: systole fence test {node}"
@@ -117,6 +123,15 @@ fn device(agent: &str, parameters: &[&str], is_dry_run: bool, own: Run) -> Resul
     let cib = cib::Cib::without_status(&configuration.document);
     let overview = Overview::of(&configuration, &cib);
     overview.warnings().iter().chain(overview.device_warnings()).for_each(|text| println!("WARNING: {text}"));
+    Ok(())
+}
+
+fn break_ties() -> Result<(), Problem> {
+    if super::tie_breaker::enable()? {
+        println!(
+            "If two nodes without a third vote lose contact, the one that serves survives (fencing-tie-breaker=true)."
+        );
+    }
     Ok(())
 }
 

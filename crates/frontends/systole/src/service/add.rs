@@ -21,6 +21,9 @@ pub struct Add {
     /// A free address that moves with the service; the prefix length is optional
     #[arg(long, value_name = "ADDRESS[/PREFIX]")]
     ip: Option<String>,
+    /// An address to ping, such as the clients' router; the service prefers nodes that get an answer
+    #[arg(long, value_name = "ADDRESS")]
+    gateway: Option<String>,
     /// The id of the resource. Default: the unit's name
     #[arg(long, value_name = "ID")]
     name: Option<String>,
@@ -30,7 +33,7 @@ pub struct Add {
     /// How to ask the service as a client would: a URL, a TCP port, or the name of a script
     #[arg(long)]
     check: Option<String>,
-    /// Add it even if the cluster cannot control the unit, or the check fails
+    /// Add it even if the cluster cannot control the unit, or the check or the gateway fails
     #[arg(long)]
     force: bool,
     /// How long to wait for the service
@@ -56,6 +59,7 @@ impl Add {
             ("unit", &self.unit),
             ("ip", address),
             ("cidr_netmask", prefix),
+            ("gateway", self.gateway.as_deref().unwrap_or_default()),
             ("node", node),
             ("check", self.check.as_deref().unwrap_or_default()),
             ("force", if self.force { "yes" } else { "" }),

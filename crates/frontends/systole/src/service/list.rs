@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use change::Configuration;
 use change::unit_settings::CHECK;
-use commands::service::parts;
+use commands::service::{gateway_of, parts};
 use commands::{Problem, Session, health};
 use serde_json::{Value, json};
 
@@ -24,7 +24,7 @@ pub(super) fn list(format: &Format) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Addresses and sockets are a part of their service's row.
+/// Addresses, gateways and sockets are a part of their service's row.
 fn rows(session: &mut Session) -> Result<Vec<Value>, Problem> {
     let configuration = Configuration::new(session.cib()?);
     let (mut rows, mut included) = (Vec::new(), BTreeSet::new());
@@ -34,12 +34,15 @@ fn rows(session: &mut Session) -> Result<Vec<Value>, Problem> {
         included.extend(
             address.iter().chain(&sockets).filter(|it| **it != resource).map(|it| configuration.id(*it)),
         );
+        let gateway = address.first().and_then(|it| gateway_of(&configuration, configuration.id(*it)));
+        included.extend(gateway.map(|it| configuration.id(it)));
         let row = json!({
             "name": service.id,
             "agent": (configuration.name(resource) == "primitive").then(|| configuration.agent(resource).to_string()),
             "state": service.state.name(),
             "nodes": service.hosts,
             "address": configuration.parameter(*address.first().unwrap_or(&resource), "ip"),
+            "gateway": gateway.and_then(|it| configuration.parameter(it, "host_list")),
             "sockets": Vec::from_iter(sockets.iter().map(|it| configuration.agent(*it).kind)),
             "check": configuration.meta(resource, CHECK),
         });

@@ -220,3 +220,21 @@ fn the_status_fits_a_terminal_and_shows_trouble_first() {
     }
     assert_eq!(saved.run("LINES= systole status --brief").out.matches("\na-service").count(), 60);
 }
+
+#[test]
+fn an_address_without_a_carrier_takes_its_group_down() {
+    let text =
+        "primitive ip IPaddr2 params ip=192.0.2.1 op monitor interval=10; primitive a DUMMY; group g ip a";
+    let saved = Saved::new(DELAY, text);
+    let offer = || {
+        let all: Vec<Value> = serde_json::from_str(&saved.run("systole doctor --json").out).unwrap();
+        all.iter().find(|it| it["number"] == 45).map(|it| it["command"].as_str().unwrap().to_owned())
+    };
+    says(&saved.run("systole survive"), 3, "ip does not follow its link");
+    says(&saved.run(&offer().unwrap()), 0, "");
+    assert_eq!(offer(), None);
+    says(&saved.run("systole status --exit-code"), 0, "");
+    let lose = "crm_attribute -N $(crm_resource -W -Q -r ip) -l reboot -n systole-link-ip -v down";
+    says(&saved.run(&format!("{lose} && systole status --exit-code")), 1, "the link of ip has no carrier");
+    says(&saved.run("systole service list | grep -c ' down '"), 0, "2");
+}

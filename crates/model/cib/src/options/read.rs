@@ -164,6 +164,7 @@ impl<'v> Checked<'v> {
                 false,
             ),
             early_fencing: self.word("early-fencing", &[("if-off", true), ("no", false)], false),
+            fencing_tie_breaker: self.boolean("fencing-tie-breaker"),
             early_fencing_hurry: self.boolean("early-fencing-hurry"),
             interlock_enforced: self.word("interlock", &[("enforce", true), ("warn", false)], true),
             load_threshold: self.integer("load-threshold").max(0) as u32,

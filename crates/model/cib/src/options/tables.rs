@@ -185,6 +185,8 @@ pub static CLUSTER_OPTIONS: &[OptionInfo] = &[
         .details("A list of names, each with at most one *. 'systole apply' and 'systole undo' leave their values alone.").no_default(),
     option("fencing-loop-action", SelectIgnoringCase(&["report", "keep-out"]), "report", "What to do with a node that is fenced twice in a row for the same cause right after joining")
         .details("keep-out: it may not join again until 'pcs stonith history cleanup NODE'."),
+    option("fencing-tie-breaker", Boolean, "false", "Let exactly one of two nodes survive a split")
+        .details("The node that serves less waits for priority-fencing-delay, or 5 s if that is not set, before it fences. A node that has lost its clients' link waits longer. With a third vote, neither waits. 'systole cluster init' and 'systole fence setup' turn it on."),
     option("early-fencing", SelectIgnoringCase(&["no", "if-off"]), "no", "Query a silent host's power state before Corosync declares it lost")
         .details("if-off: a silent host counts as fenced if its power switch or BMC reports that it is off, and recovery after a reboot begins as soon as the host is off. Needs 'systole fence test NODE' for each node."),
     option("early-fencing-hurry", Boolean, "false", "End Corosync's wait for a host that early fencing found off")

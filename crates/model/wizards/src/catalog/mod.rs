@@ -7,7 +7,7 @@ mod servers;
 mod service;
 mod storage;
 
-pub use service::{SERVICE, UnitNeeds, service_parts};
+pub use service::{SERVICE, UnitNeeds, gateway_id, gateway_parts, service_parts};
 
 use crate::Wizard;
 

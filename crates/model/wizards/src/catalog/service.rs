@@ -1,7 +1,9 @@
 //! A systemd unit with the recommended settings, for `systole service add` and the console.
 
 use change::Change;
+use change::client_link::Follows;
 use change::unit_settings::{CHECK, GUARD};
+use cib::client_link::GATEWAY_PREFIX;
 
 use crate::parts::{ID, IP, NETMASK, address, optional, pairs, primitive, required};
 use crate::{Answers, Category, Kind, Wizard};
@@ -27,6 +29,7 @@ pub static SERVICE: Wizard = Wizard {
         required("unit", Kind::Text, "name of the unit, such as grafana-server"),
         IP,
         NETMASK,
+        optional("gateway", Kind::Address, "address to ping; the service prefers nodes that get an answer"),
         optional(
             "node",
             Kind::Text,
@@ -44,11 +47,22 @@ pub static SERVICE: Wizard = Wizard {
         ),
     ],
     example: &[("id", "charts"), ("unit", "grafana-server"), ("ip", "192.0.2.11")],
-    make: |answers| <[_; 2]>::from(service_parts(answers, &UnitNeeds::default())).concat(),
+    make: |answers| {
+        let mut all = <[_; 2]>::from(service_parts(answers, &UnitNeeds::default())).concat();
+        if answers.has("gateway") {
+            let (clone, rule) =
+                gateway_parts(&format!("{}-address", answers.get("id")), answers.get("gateway"));
+            all.extend(clone.into_iter().chain([rule]));
+        }
+        all
+    },
 };
 
 /// The shortest timeout of a unit's operations, in seconds, as in `pcs`.
 const MIN_TIMEOUT: u64 = 100;
+
+/// The monitor interval of a unit with a check. Its attempts and the grace period add 14 s until a hung server is killed.
+const CHECK_INTERVAL: &str = "1s";
 
 /// What the hosts have reported about the unit.
 #[derive(Debug, Default)]
@@ -63,8 +77,8 @@ pub fn service_parts(answers: &Answers, needs: &UnitNeeds) -> (Vec<Change>, Vec<
     let (id, group) = (answers.get("id"), format!("{}-group", answers.get("id")));
     let [start, stop, monitor] =
         [needs.start_timeout_s, needs.stop_timeout_s, 0].map(|it| format!("{}s", it.max(MIN_TIMEOUT)));
-    let unit = |id: &str, name: &str| {
-        primitive(id, &format!("systemd:{name}")).times(&start, &stop, "10s", &monitor).meta(GUARD, "true")
+    let unit = |id: &str, name: &str, interval: &str| {
+        primitive(id, &format!("systemd:{name}")).times(&start, &stop, interval, &monitor).meta(GUARD, "true")
     };
     let settings =
         |resource: &str| Change::SetMeta { resource: resource.to_owned(), values: pairs(&SETTINGS) };
@@ -74,9 +88,10 @@ pub fn service_parts(answers: &Answers, needs: &UnitNeeds) -> (Vec<Change>, Vec<
     for (number, socket) in (1..).zip(&needs.sockets) {
         let id = if number == 1 { format!("{id}-socket") } else { format!("{id}-socket{number}") };
         // a socket may go down with its service, just before the cluster stops it
-        units.extend([unit(&id, socket).meta("fast-detection", "false").change(), join(&id)]);
+        units.extend([unit(&id, socket, "10s").meta("fast-detection", "false").change(), join(&id)]);
     }
-    let service = unit(id, answers.get("unit").trim_end_matches(".service"));
+    let interval = if answers.has("check") { CHECK_INTERVAL } else { "10s" };
+    let service = unit(id, answers.get("unit").trim_end_matches(".service"), interval);
     units.push(
         if answers.has("check") { service.meta(CHECK, answers.get("check")) } else { service }.change(),
     );
@@ -87,5 +102,29 @@ pub fn service_parts(answers: &Answers, needs: &UnitNeeds) -> (Vec<Change>, Vec<
         return (Vec::new(), units);
     }
     let first = format!("{id}-address");
-    (vec![address(&first, answers).change(), join(&first), settings(&group)], units)
+    let rule = Change::AddNetworkRule { address: first.clone(), follows: Follows::Link };
+    (vec![address(&first, answers).change(), join(&first), settings(&group), rule], units)
+}
+
+/// The id of the ping resource for an address resource.
+pub fn gateway_id(address: &str) -> String {
+    format!("{}-gateway", address.strip_suffix("-address").unwrap_or(address))
+}
+
+/// The changes for a ping clone, and the rule that makes the address resource follow it.
+pub fn gateway_parts(address: &str, gateway: &str) -> (Vec<Change>, Change) {
+    let id = gateway_id(address);
+    // the dampening outlasts a round of pings, so that all nodes report a dead gateway together
+    let ping = primitive(&id, "ocf:pacemaker:ping")
+        .with("host_list", gateway)
+        .with("name", &format!("{GATEWAY_PREFIX}{address}"))
+        .with("attempts", "2")
+        .with("timeout", "1")
+        .with("dampen", "6s")
+        .times("60s", "20s", "2s", "60s");
+    let clone = Change::Clone { resource: id.clone(), id: Some(format!("{id}-clone")), meta: Vec::new() };
+    (
+        vec![ping.change(), clone],
+        Change::AddNetworkRule { address: address.to_owned(), follows: Follows::Gateway },
+    )
 }

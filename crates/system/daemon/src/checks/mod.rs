@@ -78,6 +78,7 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
     }
     let (news, mut dues) = watch::channel(None);
     tokio::spawn(follow(context.clone(), news));
+    tokio::spawn(crate::client_links::serve(context.clone(), dues.clone()));
     tokio::spawn(send_evidence(context.clone(), record.clone()));
     tokio::spawn(units.clone().serve(context.clone(), dues.clone()));
     let vitals = Vitals::start(&context);

@@ -1,0 +1,83 @@
+//! The part of `systole service add` that watches a gateway.
+
+use change::{Change, Configuration};
+use cib::client_link::GATEWAY_PREFIX;
+
+use super::refusal;
+use crate::Problem;
+use crate::watch::Watch;
+
+/// A ping clone that is yet to be added, and its rule.
+#[derive(Debug)]
+pub(super) struct Gateway {
+    host: String,
+    address: String,
+    pub clone: Vec<Change>,
+    pub rule: Change,
+}
+
+/// The ping resource that `service add` has created for this address resource.
+pub fn gateway_of(configuration: &Configuration, address: &str) -> Option<xml::NodeId> {
+    configuration.resource(&wizards::gateway_id(address)).filter(|it| {
+        configuration.parameter(*it, "name").is_some_and(|it| it == format!("{GATEWAY_PREFIX}{address}"))
+    })
+}
+
+impl Gateway {
+    /// `None` if the address resource watches this gateway already.
+    pub fn plan(
+        configuration: &Configuration,
+        address: &str,
+        host: &str,
+    ) -> Result<Option<Gateway>, Problem> {
+        if !change::client_link::can_follow(configuration) {
+            return Err(refusal("with symmetric-cluster=false, add a ping resource and a rule of your own"));
+        }
+        let (mut clone, rule) = wizards::gateway_parts(address, host);
+        if let Some(ping) = gateway_of(configuration, address) {
+            let (id, known) =
+                (configuration.id(ping), configuration.parameter(ping, "host_list").unwrap_or_default());
+            if known != host {
+                return Err(refusal(format!(
+                    "{id} watches {known} already: 'systole resource update {id} host_list={host}' changes that"
+                )));
+            }
+            if has_rule(configuration, address) {
+                return Ok(None);
+            }
+            // left by a run that was interrupted
+            clone.clear();
+        }
+        Ok(Some(Gateway { host: host.to_owned(), address: address.to_owned(), clone, rule }))
+    }
+
+    /// Starts the clone before the rule is added, so that the order of the first answers moves nothing.
+    pub fn start(&self, watch: &mut Watch<'_>, client_name: &str, force: bool) -> Result<(), Problem> {
+        watch.session.edit(client_name, |configuration: &mut Configuration| {
+            self.clone.iter().try_for_each(|it| change::apply(configuration, it, false).map(drop))?;
+            Ok::<_, Problem>(())
+        })?;
+        watch.idle()?;
+        // the dampening keeps the values out of the CIB for a while
+        let query = api::AttributeQuery {
+            name: Some(format!("{GATEWAY_PREFIX}{}", self.address)),
+            ..Default::default()
+        };
+        if force || watch.session.client()?.attributes(&query)?.iter().any(|it| it.value == "1") {
+            return Ok(());
+        }
+        Err(refusal(format!(
+            "no node gets an answer from the gateway {}: check the address, and that ping is installed. --force adds it anyway",
+            self.host
+        )))
+    }
+
+    pub fn removal(&self) -> Change {
+        Change::DeleteResources { resources: vec![wizards::gateway_id(&self.address)] }
+    }
+}
+
+fn has_rule(configuration: &Configuration, address: &str) -> bool {
+    let mut all = configuration.document.root_element().descendants();
+    all.any(|it| it.attr("attribute").and_then(|it| it.strip_prefix(GATEWAY_PREFIX)) == Some(address))
+}

@@ -1,0 +1,196 @@
+//! Reports the links below floating addresses in node attributes (`docs/configure/client-network.md`). Location rules do the rest.
+
+mod damping;
+mod interfaces;
+mod netlink;
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use api::Severity;
+use change::Configuration;
+use change::client_link::{Watched, watched};
+use cib::client_link::{DOWN, LINK_PREFIX};
+use cluster::checks::Due;
+use cluster::{AttributeUpdate, CibQuery, Client, Reply, Request};
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+use crate::api::Context;
+use damping::Damping;
+
+/// How long it waits for the node.
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How often the attributes are checked while one is set, since an administrator or a rejoin can erase them.
+const RECHECK: Duration = Duration::from_secs(5);
+
+/// How often the links are read if the kernel's notifications are not available.
+const POLL: Duration = Duration::from_millis(250);
+
+/// Limits the work during a flood of notifications.
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// Runs until the daemon ends.
+pub(crate) async fn serve(context: Context, mut dues: watch::Receiver<Option<Due>>) {
+    let Some(due) = dues.wait_for(Option::is_some).await.ok().and_then(|it| it.clone()) else { return };
+    let (sender, addresses) = watch::channel(Vec::new());
+    let reporter = Reporter { context: context.clone(), node: due.node.to_string(), links: BTreeMap::new() };
+    tokio::join!(follow_configuration(&context, dues, sender), reporter.run(addresses));
+}
+
+async fn ask(context: &Context, request: Request) -> Option<Reply> {
+    context.ask(Client::of_cluster(), request, Some(TIMEOUT)).await.ok()
+}
+
+/// Sends the watched addresses after each change of the configuration, and after each join.
+async fn follow_configuration(
+    context: &Context,
+    mut dues: watch::Receiver<Option<Due>>,
+    addresses: watch::Sender<Vec<Watched>>,
+) {
+    let version = |due: &Option<Due>| due.as_ref().map(|it| (it.stamp.configuration, it.stamp.joins));
+    // hundreds of remote nodes would all fetch each new configuration
+    let rest = if context.engine.is_some() { POLL } else { RECHECK };
+    loop {
+        let (seen, began) = (version(&dues.borrow()), Instant::now());
+        let found = read_addresses(context).await;
+        let is_read = found.map(|it| addresses.send_replace(it)).is_some();
+        sleep(if is_read { (began.elapsed() * 10).clamp(rest, RECHECK) } else { RECHECK }).await;
+        if (is_read || seen.is_none()) && dues.wait_for(|it| version(it) != seen).await.is_err() {
+            return;
+        }
+    }
+}
+
+async fn read_addresses(context: &Context) -> Option<Vec<Watched>> {
+    let section = async |name: &str| {
+        let query = CibQuery { scope: Some(name.to_owned()), ..CibQuery::default() };
+        if let Reply::Xml(text) = ask(context, Request::Query(query)).await? { Some(text) } else { None }
+    };
+    let constraints = section("constraints").await?;
+    if !constraints.contains(LINK_PREFIX) {
+        return Some(Vec::new());
+    }
+    let text =
+        format!("<cib><configuration>{}{constraints}</configuration></cib>", section("resources").await?);
+    Some(watched(&Configuration::new(xml::Document::parse(&text).ok()?)))
+}
+
+struct Link {
+    watched: Watched,
+    /// The last one that was found: a network manager may remove the addresses of a link that has lost its carrier.
+    interface: String,
+    damping: Damping,
+}
+
+struct Reporter {
+    context: Context,
+    node: String,
+    /// By attribute. An address is missing until this host has had an interface for it.
+    links: BTreeMap<String, Link>,
+}
+
+impl Reporter {
+    async fn run(mut self, mut addresses: watch::Receiver<Vec<Watched>>) {
+        let mut notifications = None;
+        if addresses.changed().await.is_err() {
+            return;
+        }
+        loop {
+            let wanted = addresses.borrow_and_update().clone();
+            notifications = match wanted.is_empty() {
+                true => None,
+                false => notifications.or_else(|| netlink::Notifications::open().ok()),
+            };
+            let deadline = self.update(&wanted).await;
+            let is_published = self.publish().await.is_some();
+            let is_set = self.links.values().any(|it| it.damping.value().is_some());
+            let pauses = [
+                deadline.map(|it| it.saturating_duration_since(Instant::now())),
+                (is_set || !is_published).then_some(RECHECK),
+                (notifications.is_none() && !wanted.is_empty()).then_some(POLL),
+            ];
+            let event = async {
+                match &notifications {
+                    Some(it) => it.next().await,
+                    None => std::future::pending().await,
+                }
+            };
+            tokio::select! {
+                changed = addresses.changed() => if changed.is_err() { return },
+                result = timeout(pauses.into_iter().flatten().min().unwrap_or(Duration::MAX), event) => {
+                    if result.is_ok() {
+                        sleep(PAUSE).await;
+                    }
+                }
+            }
+        }
+    }
+
+    /// Reads the links. Returns when a value may change without a notification.
+    async fn update(&mut self, wanted: &[Watched]) -> Option<Instant> {
+        self.links.retain(|_, it| wanted.contains(&it.watched));
+        if wanted.is_empty() {
+            return None;
+        }
+        let host = match agents::worker::run(netlink::read).await {
+            Ok(host) => host,
+            Err(error) => {
+                tracing::warn!(%error, "cannot read the network interfaces");
+                return Some(Instant::now() + RECHECK);
+            }
+        };
+        let (now, mut deadlines) = (Instant::now(), Vec::new());
+        for watched in wanted {
+            let name = format!("{LINK_PREFIX}{}", watched.resource);
+            let known = || Some(self.links.get(&name)?.interface.clone());
+            let Some(interface) = host.interface_for(watched).or_else(known) else { continue };
+            let has_carrier = host.has_carrier(&interface);
+            let before = self.links.get(&name).and_then(|it| it.damping.value());
+            let link = self.links.entry(name).or_insert_with(|| Link {
+                watched: watched.clone(),
+                interface: String::new(),
+                damping: Damping::new(has_carrier, now),
+            });
+            deadlines.extend(link.damping.update(has_carrier, host.has_address(watched.address), now));
+            let is_down = link.damping.value() == Some(DOWN);
+            if is_down != (before == Some(DOWN)) {
+                let (severity, state) = if is_down {
+                    (Severity::Warning, "has no carrier")
+                } else {
+                    (Severity::Notice, "has a carrier again")
+                };
+                self.context
+                    .journal
+                    .daemon(severity, format!("{interface}, the link of {}, {state}", watched.resource));
+            }
+            link.interface = interface;
+        }
+        deadlines.into_iter().min()
+    }
+
+    /// Makes this node's attributes match. `None` if that has to be tried again.
+    async fn publish(&self) -> Option<()> {
+        let query = Request::QueryAttribute { name: None, node: Some(self.node.clone()) };
+        let Reply::Attributes(mut present) = ask(&self.context, query).await? else { return None };
+        present.retain(|it| it.name.starts_with(LINK_PREFIX));
+        let wanted =
+            BTreeMap::from_iter(self.links.iter().filter_map(|(name, it)| Some((name, it.damping.value()?))));
+        let stale = present.iter().filter(|it| !wanted.contains_key(&it.name));
+        let missing = wanted
+            .iter()
+            .filter(|(name, value)| !present.iter().any(|it| it.name == ***name && it.value == **value));
+        let updates = stale
+            .map(|it| AttributeUpdate::delete(&self.node, &it.name))
+            .chain(missing.map(|(name, value)| AttributeUpdate::set(&self.node, name, value)));
+        // all at once, since each answer takes a round of the ring
+        let mut requests = tokio::task::JoinSet::new();
+        for update in updates {
+            let context = self.context.clone();
+            requests.spawn(async move { ask(&context, Request::UpdateAttribute(update)).await });
+        }
+        let replies = requests.join_all().await;
+        replies.iter().all(|it| !matches!(it, None | Some(Reply::Refused(_)))).then_some(())
+    }
+}
