@@ -51,6 +51,10 @@ pub(super) fn all(cluster: &Rehearsal, present: Option<&Catalog>) -> Vec<String>
             "resources with fast-detection have a process, unit, address or mount to watch; the status does not confirm that",
         ),
         (
+            world.hosts.len() > 1 && !base.links.addresses.is_empty() && !base.links.is_followed(),
+            "the clients' link works: no address follows its link, so it would stay on a node without a carrier ('systole doctor' offers the rule)",
+        ),
+        (
             !base.links.addresses.is_empty() && !base.links.measured.is_empty(),
             "ping and ethmonitor resources watch the clients' link, and report 0 without it",
         ),

@@ -54,6 +54,12 @@ impl ClientLinks {
         }
         links
     }
+
+    /// Whether the cluster is set up to react to a lost link. Otherwise that loss is not tested, and the verdict stays that of
+    /// earlier releases.
+    pub fn is_followed(&self) -> bool {
+        !self.watched.is_empty() || !self.addresses.is_empty() && !self.measured.is_empty()
+    }
 }
 
 /// The links that are down before any failure.

@@ -109,7 +109,7 @@ impl Rehearsal {
         all.extend(hosts.iter().copied().chain(remotes).cloned().map(Failure::Power));
         all.extend(cuts.iter().copied().cloned().map(Failure::Cut));
         all.extend(links.copied().cloned().map(Failure::Link));
-        let carriers = cuts.iter().filter(|_| !self.base.links.addresses.is_empty());
+        let carriers = cuts.iter().filter(|_| self.base.links.is_followed());
         all.extend(carriers.copied().cloned().map(Failure::Carrier));
         all.extend(parts.cloned().map(Failure::Service));
         all

@@ -230,8 +230,9 @@ fn an_address_without_a_carrier_takes_its_group_down() {
         let all: Vec<Value> = serde_json::from_str(&saved.run("systole doctor --json").out).unwrap();
         all.iter().find(|it| it["number"] == 45).map(|it| it["command"].as_str().unwrap().to_owned())
     };
-    says(&saved.run("systole survive"), 3, "ip does not follow its link");
+    says(&saved.run("systole survive --json"), 0, "no address follows its link");
     says(&saved.run(&offer().unwrap()), 0, "");
+    says(&saved.run("systole survive --json"), 0, "\"carrier\"");
     assert_eq!(offer(), None);
     says(&saved.run("systole status --exit-code"), 0, "");
     let lose = "crm_attribute -N $(crm_resource -W -Q -r ip) -l reboot -n systole-link-ip -v down";
