@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::AgentRun;
 
-pub(crate) const PARAMETER: &str = "CRM_meta_fast_detection";
+pub const PARAMETER: &str = "CRM_meta_fast_detection";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchReport {

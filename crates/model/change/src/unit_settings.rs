@@ -10,6 +10,7 @@ use crate::Configuration;
 
 pub const GUARD: &str = "unit-guard";
 pub const CHECK: &str = "service-check";
+const UPGRADE_WAIT: &str = "package-upgrade-wait";
 
 /// Of a primitive of class `systemd`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,6 +22,8 @@ pub struct UnitSettings {
     /// As it is configured, so it may be invalid.
     pub check: Option<String>,
     pub times: CheckTimes,
+    /// How long recovery waits for a package upgrade.
+    pub upgrade_wait: Duration,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,14 +36,21 @@ pub struct CheckTimes {
     pub grace: Duration,
 }
 
+/// An invalid value gives the default, and so does one below `least` milliseconds.
+fn duration(name: &str, value: Option<String>, least: u64) -> Duration {
+    let default = || parse_interval(find(RESOURCE_META_ATTRIBUTES, name)?.default?);
+    let own = value.and_then(|it| parse_interval(&it)).filter(|it| *it >= least);
+    Duration::from_millis(own.or_else(default).unwrap_or_default())
+}
+
+/// [`UnitSettings::upgrade_wait`] without the meta attribute.
+pub fn default_upgrade_wait() -> Duration {
+    duration(UPGRADE_WAIT, None, 0)
+}
+
 impl CheckTimes {
-    /// An invalid value gives the default, and so does a timeout of zero.
     fn read(meta: impl Fn(&str) -> Option<String>) -> CheckTimes {
-        let time = |name: &str, least: u64| {
-            let default = || parse_interval(find(RESOURCE_META_ATTRIBUTES, name)?.default?);
-            let own = meta(name).and_then(|it| parse_interval(&it)).filter(|it| *it >= least);
-            Duration::from_millis(own.or_else(default).unwrap_or_default())
-        };
+        let time = |name: &str, least: u64| duration(name, meta(name), least);
         CheckTimes {
             timeout: time("service-check-timeout", 1),
             wait: time("service-check-wait", 0),
@@ -84,6 +94,7 @@ impl UnitSettings {
             resource: configuration.id(primitive).to_owned(),
             guard: meta(GUARD).and_then(|it| parse_boolean(&it)),
             check: check.filter(|it| !it.is_empty()),
+            upgrade_wait: duration(UPGRADE_WAIT, meta(UPGRADE_WAIT), 0),
             times: CheckTimes::read(meta),
             unit: agent.kind,
         })

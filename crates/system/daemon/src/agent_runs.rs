@@ -73,7 +73,7 @@ impl AgentRuns {
     ) -> AgentRuns {
         AgentRuns {
             watchers: Arc::new(Watchers::new(&agents, directory.to_owned(), results.clone())),
-            units: Arc::new(Units::new(agents.systemd.clone(), masker.clone(), directory)),
+            units: Arc::new(Units::new(agents.systemd.clone(), masker.clone(), directory, results.clone())),
             masker,
             agents,
             links: Links::new(results.clone()),
@@ -171,7 +171,8 @@ impl AgentRuns {
             };
             lock(&cancels).remove(&id);
             let result = result(id, outcome, queued);
-            let is_running = result.status == ExecutionStatus::Done && result.exit_code.is_active();
+            // a held unit is down, and its hold raises the next alarm
+            let is_running = result.status == ExecutionStatus::Done && result.exit_code.is_active() && !units.is_held(&operation.resource);
             let Ok(permit) = results.reserve().await else { return };
             // before the node can order the next operation, which may end the watcher
             if let Some(monitor) =

@@ -4,6 +4,7 @@ pub mod atomic_file;
 pub mod drop_in;
 mod mark;
 pub mod mounts;
+pub mod package_manager;
 mod paths;
 pub mod process;
 pub mod program;

@@ -175,7 +175,7 @@ fn classify(it: &Finding, health: &Health) -> (Subject, Rank) {
             (own(), Rank::SecondCopy)
         }
         (Some(Cause::Host { issue, .. }), _) => match &*issue.kind {
-            "restart-loop" | "check" => (own(), Rank::Diagnosis),
+            "restart-loop" | "check" | crate::health::hosts::PACKAGE_UPGRADE => (own(), Rank::Diagnosis),
             "second-copy" | "failed-start" | "failed-promote" => (own(), Rank::State),
             _ => (Subject::Issue(issue.key()), Rank::Diagnosis),
         },

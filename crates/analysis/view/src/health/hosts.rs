@@ -17,6 +17,9 @@ pub const UNCHECKED: &str = "unchecked";
 /// The issue of each copy of a service that has too many. It cannot be accepted.
 pub const EXCESS: &str = "too-many-copies";
 
+/// The issue of a unit that a package upgrade has stopped, while its recovery waits.
+pub const PACKAGE_UPGRADE: &str = "package-upgrade";
+
 /// What `systole verify`, the console and the metrics show.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Table {

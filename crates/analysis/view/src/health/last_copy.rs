@@ -32,6 +32,17 @@ impl Placement {
         self.hosts().iter().any(|it| *it != self.node)
     }
 
+    /// Whether the cluster manages it on this node, and has no plan to stop it there.
+    pub fn is_kept_running(self) -> bool {
+        let (cib, _) = cib::Cib::from_document(&self.cib);
+        let model = scheduler::state::build(&cib, self.clock, PlanOptions::default());
+        let node = scheduler::state::find_node(&model, &self.node).filter(|it| !model.nodes[*it].maintenance);
+        let all = instances(&model).remove(cib::base_name(&self.resource)).unwrap_or_default();
+        let mut all = all.into_iter().map(|it| &model.resources[it]);
+        all.any(|it| it.managed && node.is_some_and(|node| it.active_on.contains(&node)))
+            && self.hosts().contains(&self.node)
+    }
+
     /// Whether it runs nowhere, and only the failures of its check keep it from this node.
     pub fn needs_cleanup(mut self) -> bool {
         let is_of_check = |it: Element<'_>| {

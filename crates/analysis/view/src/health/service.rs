@@ -74,11 +74,12 @@ impl Service {
         self.should_run() && !self.is_up()
     }
 
-    /// A copy that fails its service check does not serve, even though it is kept running.
+    /// A copy that fails its service check does not serve, even though it is kept running. Nor does one that is
+    /// stopped for a package upgrade.
     pub(super) fn note_failed_checks(&mut self, outages: &[super::Finding]) {
         let own = outages.iter().filter(|it| it.resources.contains(&self.id)).map(|it| &it.cause);
         let failed =
-            Vec::from_iter(own.filter(|it| matches!(it, Cause::Host { issue, .. } if issue.kind == "check")));
+            Vec::from_iter(own.filter(|it| matches!(it.issue_kind(), Some("check" | super::hosts::PACKAGE_UPGRADE))));
         if self.is_up() && !failed.is_empty() {
             self.state = if failed.len() < self.hosts.len() { State::Degraded } else { State::Down };
             self.obstacles.extend(failed.into_iter().cloned().map(here));

@@ -263,6 +263,8 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         .details("The start's timeout also limits it."),
     option("service-check-grace", Duration, "3s", "How long a service that does not answer its check may take to stop")
         .details("Its processes are then killed. The stop's timeout also limits it."),
+    option("package-upgrade-wait", Duration, "5min", "How long recovery waits for a systemd unit that a package upgrade has stopped")
+        .details("A crash is recovered at once. 0 turns the wait off."),
     option("accepted-findings", Text, "", "Findings that are intended for this resource").no_default()
         .details("A list of the keys that 'systole verify' and 'systole doctor' show. The cluster's decisions do not depend on it."),
     option(

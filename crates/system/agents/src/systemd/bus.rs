@@ -236,6 +236,12 @@ impl Bus {
         Ok(u64::try_from(&self.get(path, property).await?.body().deserialize::<Variant<'_>>()?)?)
     }
 
+    /// A timestamp of a service, in microseconds.
+    pub(super) async fn service_time(&self, path: &str, property: &str) -> Result<u64, BusError> {
+        let message = self.call(path, PROPERTIES, "Get", &(SERVICE, property)).await?;
+        Ok(u64::try_from(&message.body().deserialize::<Variant<'_>>()?)?)
+    }
+
     /// Object of the job that a unit has; `/` if none.
     pub(super) async fn job_of(&self, path: &str) -> Result<String, BusError> {
         let message = self.get(path, "Job").await?;

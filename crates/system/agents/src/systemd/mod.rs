@@ -5,6 +5,7 @@
 //! Everything is asynchronous and bounded by the operation's time limit, so a bus that hangs holds up nothing
 //! but the operation that waits for it.
 
+mod activity;
 mod bus;
 mod deadlock;
 pub mod logind;
@@ -31,6 +32,7 @@ use tokio::sync::oneshot;
 use crate::process::wait_for;
 use crate::run::readable;
 use crate::{Outcome, Status, exit_code};
+pub use activity::Activity;
 use bus::{Bus, BusError, Signal, Signals, UnitState};
 use overrides::Overrides;
 pub use stop::StopHints;

@@ -29,7 +29,7 @@ impl Cluster {
         }
     }
 
-    async fn forecast(&self, resource: &str, question: fn(Placement) -> bool) -> Option<bool> {
+    pub(super) async fn forecast(&self, resource: &str, question: fn(Placement) -> bool) -> Option<bool> {
         let (text, resource, node) = (self.query(None).await?, resource.to_owned(), self.node.clone());
         crate::blocking::forecast(move |clock| {
             xml::Document::parse(&text).is_ok_and(|cib| question(Placement { cib, clock, resource, node }))

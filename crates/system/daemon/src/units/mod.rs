@@ -8,6 +8,7 @@ mod moved;
 mod operations;
 mod state;
 mod tls;
+mod upgrades;
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -18,8 +19,8 @@ use api::{CheckTrial, HostChecks, TrialResult};
 use change::Configuration;
 use change::unit_settings::UnitSettings;
 use cluster::checks::{Due, Order};
-use cluster::{CibQuery, Client, Reply, Request};
-use tokio::sync::{Notify, RwLock, watch};
+use cluster::{CibQuery, Client, Input, Reply, Request};
+use tokio::sync::{Notify, RwLock, mpsc, watch};
 use tokio::time::timeout;
 
 use crate::agent_runs::lock;
@@ -27,6 +28,7 @@ use crate::api::Context;
 use crate::masking::Masker;
 use client::Failure;
 use state::States;
+use upgrades::Upgrades;
 
 /// How long it waits for the node or systemd, outside of an operation.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -43,6 +45,7 @@ pub(crate) struct Units {
     cluster: OnceLock<Arc<Cluster>>,
     settings: Mutex<Vec<UnitSettings>>,
     states: States,
+    upgrades: Upgrades,
     guards: guards::Keeper,
     /// Each start holds it for reading: its unit has a permit before it is active.
     starts: RwLock<()>,
@@ -74,7 +77,7 @@ impl Cluster {
 
 impl Units {
     /// `directory`: for what the next daemon has to know.
-    pub fn new(systemd: Systemd, masker: Arc<Masker>, directory: &Path) -> Units {
+    pub fn new(systemd: Systemd, masker: Arc<Masker>, directory: &Path, alarms: mpsc::Sender<Input>) -> Units {
         Units {
             systemd,
             masker,
@@ -82,6 +85,7 @@ impl Units {
             cluster: OnceLock::new(),
             settings: Mutex::default(),
             states: States::open(directory),
+            upgrades: Upgrades::open(directory, alarms),
             guards: guards::Keeper::default(),
             starts: RwLock::default(),
             trials: Mutex::default(),
@@ -184,6 +188,7 @@ impl Units {
         report.trials.clone_from(&trials);
         self.guards.add_to(report);
         for resource in &mut report.resources {
+            resource.issues.extend(self.upgrades.issue(&resource.id));
             let check = self.settings_of(&resource.id).and_then(|it| it.check);
             resource
                 .issues

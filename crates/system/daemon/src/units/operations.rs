@@ -1,5 +1,6 @@
 //! The part of the service check in a unit's start, monitor and stop (rules 4.6.11, 4.6.12).
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use agents::systemd::StopHints;
@@ -64,7 +65,7 @@ impl Units {
     }
 
     /// A monitor or probe of class `systemd`.
-    pub async fn monitor(&self, run: &Run, cancelled: oneshot::Receiver<()>) -> Outcome {
+    pub async fn monitor(self: &Arc<Self>, run: &Run, cancelled: oneshot::Receiver<()>) -> Outcome {
         let began = Instant::now();
         let outcome = tokio::select! {
             outcome = self.examine(run, began + run.timeout) => outcome,
@@ -73,11 +74,16 @@ impl Units {
         Outcome { executed: began.elapsed(), ..outcome }
     }
 
-    async fn examine(&self, run: &Run, deadline: Instant) -> Outcome {
+    async fn examine(self: &Arc<Self>, run: &Run, deadline: Instant) -> Outcome {
         let (unit, is_probe) = (&run.agent.kind, run.interval.is_zero());
         let outcome = self.systemd.run(unit, &run.action, run.timeout, None).await;
+        if self.holds_recovery(run, &outcome).await {
+            return Outcome::plain(Status::Done, exit_code::OK, "");
+        }
         if outcome.exit_code == exit_code::NOT_RUNNING {
             self.forget(run);
+        } else if is_ok(&outcome) {
+            self.upgrades.note_active(&run.resource);
         }
         // after a recurring monitor, a stop takes the permit; an unmanaged unit keeps it
         if self.owns_host && (is_ok(&outcome) || is_probe && outcome.exit_code == exit_code::NOT_RUNNING) {
@@ -88,7 +94,10 @@ impl Units {
         }
         self.states.change(cib::base_name(&run.resource), |it| it.is_monitored = true);
         // the count of failures goes on in the next monitor
-        timeout_at(deadline, self.check_service(run)).await.ok().flatten().unwrap_or(outcome)
+        match timeout_at(deadline, self.check_service(run)).await.ok().flatten() {
+            Some(failure) if !self.holds_recovery(run, &failure).await => failure,
+            _ => outcome,
+        }
     }
 
     /// Gives the failure of the monitor, if there is one.
@@ -102,6 +111,9 @@ impl Units {
                 return None;
             }
             let result = client::ask(&self.masker, check, &run.agent.kind, settings.times.timeout).await;
+            if result.is_err() && self.is_starting_after_upgrade(&settings).await {
+                return None;
+            }
             let state = self.note(&settings, &result);
             let failure =
                 result.err().filter(|it| state.has_passed && !matches!(it, Failure::Unusable(_)))?;
@@ -156,6 +168,7 @@ impl Units {
 
     async fn stop(&self, run: &Run, operation: impl Future<Output = Outcome>) -> Outcome {
         let id = cib::base_name(&run.resource);
+        self.upgrades.cancel(id).await;
         self.states.change(id, |it| it.is_monitored = false);
         let state = self.states.get(id);
         let check = self.settings_of(id).map_or(Some(state.check.clone()), |it| it.check).unwrap_or_default();
@@ -179,6 +192,9 @@ impl Units {
     /// Records a result, and reports what is new. Gives the state after it.
     pub(super) fn note(&self, settings: &UnitSettings, result: &Result<(), Failure>) -> State {
         let (id, check) = (&settings.resource, settings.check.as_deref().unwrap_or_default());
+        if result.is_ok() {
+            self.upgrades.note_passed_check(id);
+        }
         let before = self.states.get(id);
         self.states.change(id, |it| it.note(check, result, settings.times.grace));
         let state = self.states.get(id);
@@ -194,8 +210,6 @@ impl Units {
     }
 
     fn warn(&self, text: String) {
-        if let Some(cluster) = self.cluster.get() {
-            cluster.context.journal.daemon(Severity::Warning, text);
-        }
+        self.log(Severity::Warning, text);
     }
 }
