@@ -115,6 +115,8 @@ pub enum Feature {
     /// failure with `on-fail=block`.
     LastingRemoteStates,
 
+    /// [`crate::checks::Order::validations`].
+    Validations,
     /// An additional probe that fails leaves the host its proof.
     FailedProbeKeepsProof,
     /// A confirmation outlasts join rounds without a majority of witnesses.
@@ -165,7 +167,8 @@ impl Feature {
             | RememberedEnds
             | LastingRemoteStates => 5,
             // 0.6.0
-            FailedProbeKeepsProof
+            Validations
+            | FailedProbeKeepsProof
             | ConfirmationsWithoutQuorum
             | SuspectedDevices
             | DisarmedNodeIsDown

@@ -180,7 +180,7 @@ impl Request {
             | Request::Status
             | Request::Changes { .. }
             | Request::WaitSettled => true,
-            Request::Checks(request) => !matches!(request, CheckRequest::Order { .. }),
+            Request::Checks(request) => !matches!(request, CheckRequest::Order { .. } | CheckRequest::Validate(_)),
             _ => false,
         }
     }

@@ -41,6 +41,8 @@ impl Request {
             Request::Checks(CheckRequest::Order { .. }) => {
                 Right::Write(vec![Part::History { node: None, resource: None }])
             }
+            // agents run as root with any parameters
+            Request::Checks(CheckRequest::Validate(_)) => Right::Root,
             Request::Checks(_) => Right::Member,
             // it tells of all that the configuration ever was
             Request::Changes { .. } => Right::WholeCib,

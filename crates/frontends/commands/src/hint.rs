@@ -1,6 +1,6 @@
 //! What helps a person at a terminal. Programs that read standard error get the field's words alone, since they match them.
 
-use std::io::IsTerminal;
+use std::io::{IsTerminal, Write};
 
 /// Asks for hints also where standard error is no terminal: in the log of a script that a person will read.
 const WANTED: &str = "SYSTOLE_HINTS";
@@ -41,4 +41,15 @@ pub fn ignored(arguments: &[String]) {
     for argument in arguments.iter().filter(|argument| !argument.is_empty()) {
         tell(format_args!("warning: ignoring the argument '{argument}'"));
     }
+}
+
+/// Asks on the terminal. No answer means no.
+pub fn agrees(question: &str) -> bool {
+    eprint!("{question} [y/N] ");
+    let _ = std::io::stderr().flush();
+    let mut answer = String::new();
+    if !std::io::stdin().read_line(&mut answer).is_ok_and(|length| length > 0) {
+        eprintln!();
+    }
+    matches!(answer.trim(), "y" | "Y" | "yes")
 }

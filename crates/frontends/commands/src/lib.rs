@@ -48,6 +48,7 @@ pub mod source;
 pub mod status;
 pub mod text_file;
 pub mod trial;
+pub mod validation;
 pub mod version;
 pub mod watch;
 

@@ -16,6 +16,7 @@ fn command(name: &str, words: &[&str]) -> std::io::Result<Command> {
     command.arg(name).args(words);
     trial::hand_over(&mut command);
     client::invocation::share(&mut command);
+    crate::validation::share(&mut command);
     Ok(command)
 }
 

@@ -11,7 +11,7 @@ use xml::Document;
 use crate::Problem;
 use crate::files::{parse, read_cib_file, well_formed};
 use crate::remote_cib::{self, variable};
-use crate::{conflicts, copies, pacemaker};
+use crate::{conflicts, copies, pacemaker, validation};
 
 /// Where the CIB of this command is.
 enum Source {
@@ -115,7 +115,10 @@ impl Session {
     /// One change in the words of `cibadmin`.
     pub fn change_cib(&mut self, change: &api::CibChange) -> Result<api::CibChanged, Problem> {
         match &mut self.source {
-            Source::Live(client) => Ok(client.change_cib(change)?),
+            Source::Live(client) => {
+                validation::confirm(client, change)?;
+                Ok(client.change_cib(change)?)
+            }
             Source::File(path) => crate::cib_file::change(path, change),
         }
     }
@@ -220,6 +223,7 @@ impl Session {
             if before.same(before.root(), &after.document, after.document.root()) {
                 return Ok(outcome);
             }
+            self.confirm(&before, &after.document, client_name)?;
             match self.write(&before, &after, client_name) {
                 Ok(()) => {
                     fitted.iter().for_each(|text| eprintln!("Warning: {text}"));
@@ -234,6 +238,28 @@ impl Session {
             }
         }
         Err(last.unwrap_or_else(|| Problem::new(1, "the configuration keeps changing; try again")).into())
+    }
+
+    /// Runs the [`validation`] of an edit now, for a command that makes other changes first. Later changes are not validated.
+    pub fn validate_first<T>(
+        &mut self,
+        client_name: &str,
+        edit: impl Fn(&mut Configuration) -> Result<T, Problem>,
+    ) -> Result<(), Problem> {
+        if validation::is_wanted() {
+            let before = self.cib()?;
+            let mut after = Configuration::new(before.clone());
+            edit(&mut after)?;
+            self.confirm(&before, &after.document, client_name)?;
+        }
+        validation::enable(false);
+        Ok(())
+    }
+
+    fn confirm(&mut self, before: &Document, after: &Document, client_name: &str) -> Result<(), Problem> {
+        let Source::Live(client) = &mut self.source else { return Ok(()) };
+        let change = validation::is_wanted().then(|| patch(before, after, client_name)).flatten();
+        change.map_or(Ok(()), |it| validation::confirm(client, &it))
     }
 
     /// Whether the configuration is not what it was any more.
@@ -262,19 +288,19 @@ impl Session {
                 Ok(())
             }
             Source::Live(client) => {
-                // without versions: status changes in between do not matter, only what is changed must fit
-                let Some(patch) = Patchset::compare(before, after, patchset::Options::default()) else {
-                    return Ok(());
-                };
-                let mut change = api::CibChange::new(api::CibOperation::Patch);
+                let Some(mut change) = patch(before, after, client_name) else { return Ok(()) };
                 change.expect = self.is_strict.then(|| cib::Version::of(before).into());
-                change.xml = Some(patch.to_document().to_string());
-                change.client = client_name.to_owned();
                 tell(&client.change_cib(&change)?.warnings, edited);
                 Ok(())
             }
         }
     }
+}
+
+/// Without versions: status changes in between do not matter, only what is changed must fit.
+fn patch(before: &Document, after: &Document, client_name: &str) -> Option<api::CibChange> {
+    let xml = Some(Patchset::compare(before, after, patchset::Options::default())?.to_document().to_string());
+    Some(api::CibChange { xml, client: client_name.to_owned(), ..api::CibChange::new(api::CibOperation::Patch) })
 }
 
 /// Replaces a schema error about generated XML by what is wrong with the command.

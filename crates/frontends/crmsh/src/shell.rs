@@ -371,6 +371,7 @@ impl Shell {
             return Err(Trouble::new(format!("{path}: usage: {}", levels::usage(level, command))));
         }
         client::invocation::begin();
+        commands::validation::enable(!self.settings.force());
         (command.run)(self, given).map_err(|trouble| match trouble.is_general {
             true => trouble,
             false => Trouble::new(format!("{path}: {}", trouble.message)),

@@ -109,6 +109,7 @@ impl Work {
     /// Writes the copy as it is, unless the cluster's own was changed meanwhile.
     pub fn write(&self, shell: &Shell) -> Done {
         let force = shell.settings.force();
+        commands::validation::enable(!force);
         let edit = |configuration: &mut Configuration| -> Result<Vec<String>, Trouble> {
             let is_outdated = !same_configuration(&configuration.document, &self.original);
             if is_outdated && !force {

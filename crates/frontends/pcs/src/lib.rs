@@ -125,6 +125,7 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
             "Deprecation Warning: Option '--master' is deprecated and has been replaced by option '--promoted' "
         );
     }
+    commands::validation::enable(!options.force);
     call.run(&context)
 }
 

@@ -38,13 +38,13 @@ pub struct Arguments {
     /// Refuse missing agents, and unknown, missing or duplicate parameters; the default at a terminal, or with SYSTOLE_APPLY=strict
     #[arg(long)]
     strict: bool,
-    /// Only warn about those, even with --strict or at a terminal
+    /// Only warn about those, even with --strict or at a terminal, and skip the agents' validation
     #[arg(long)]
     force: bool,
     #[command(flatten)]
     agent_values: agent_values::Protection,
     #[command(flatten)]
-    _options: trial::Options,
+    options: trial::Options,
 }
 
 impl Arguments {
@@ -135,10 +135,12 @@ fn apply(arguments: &Arguments) -> Result<Outcome, Problem> {
         let preserve = Preserve { agents: origins.as_ref(), state: !arguments.prune, cluster: true };
         edit(arguments, modes, &text, preserve, &history, configuration)
     };
+    commands::validation::enable(!arguments.force && !arguments.options.yes);
     let mut session = Session::open(None)?.strict();
     if arguments.prune && session.is_live() {
         let removal = Removal::of(&Configuration::new(session.cib()?), edit)?;
         if removal.needs_stop {
+            session.validate_first("systole", edit)?;
             return removal.carry_out(
                 &mut crate::service::watch(&mut session, crate::service::STOP_WAIT),
                 "systole",

@@ -1,10 +1,11 @@
 //! `--dry-run` of every command, and the question before one that interrupts a service.
 
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::path::Path;
 use std::process::{ExitCode, Stdio};
 
 use commands::effect::{Declared, DryRun};
+pub use commands::hint::agrees;
 use commands::trial::{self, Tried};
 use commands::{Effect, copies, exit, itself};
 use host::guard::{Guard, Reason};
@@ -21,7 +22,7 @@ pub struct Options {
     dry_run: Option<String>,
     /// Do not ask before services are interrupted
     #[arg(short, long)]
-    yes: bool,
+    pub yes: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -133,17 +134,6 @@ fn is_wanted(name: &str, words: &[String]) -> bool {
     }
     copies::expect(preview["version"].as_str().unwrap_or_default());
     agrees("Continue?")
-}
-
-/// Asks on the terminal. No answer means no.
-pub fn agrees(question: &str) -> bool {
-    eprint!("{question} [y/N] ");
-    let _ = std::io::stderr().flush();
-    let mut answer = String::new();
-    if !std::io::stdin().read_line(&mut answer).is_ok_and(|length| length > 0) {
-        eprintln!();
-    }
-    matches!(answer.trim(), "y" | "Y" | "yes")
 }
 
 fn previewed(name: &str, words: &[String]) -> Option<serde_json::Value> {

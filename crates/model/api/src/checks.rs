@@ -48,17 +48,20 @@ pub struct HostChecks {
     /// The systemd units that it guards. Absent before 0.5.0, which has brought guards and service checks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub guards: Option<Vec<String>>,
-    /// The results of the requests in `done` with the action `service`.
+    /// The results of the requests in `done` with the action `service`, and of validations.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub trials: Vec<CheckTrial>,
 }
 
-/// One run of a service check, on request.
+/// One run of a service check or of an agent's validation, on request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CheckTrial {
     /// Of the request.
     pub id: u64,
+    /// The subject of a validation.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub resource: String,
     /// How it has ended.
     pub result: TrialResult,
     /// Why it has failed, or cannot run.
@@ -78,6 +81,20 @@ pub enum TrialResult {
     Unusable,
     /// The unit is not active on this host.
     Inactive,
+}
+
+/// `POST /v1/cib/validate`: what the agent of a new or changed resource says about its parameters on one node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Validation {
+    /// The id of the primitive.
+    pub resource: String,
+    /// A node that may run it.
+    pub node: String,
+    /// `passed` also if the agent has no validation; `unusable` if the result is unknown.
+    pub result: TrialResult,
+    /// Why it has not passed.
+    pub reason: String,
 }
 
 /// One resource on one host.

@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
 pub use change::{Change, ChangesQuery, Difference, DifferenceKind, Patches, Undo, encoded, plain};
 pub use checks::{
     CheckAction, CheckOrder, CheckOrdered, CheckTrial, Checks, ComparedItem, HostChecks, HostIssue, Impact,
-    Listener, ResourceChecks, StatusQuery, TrialResult,
+    Listener, ResourceChecks, StatusQuery, TrialResult, Validation,
 };
 pub use failover::{Failover, LossForecast, Recovery, Silence};
 pub use records::{ClusterEvents, MissingRecord};

@@ -15,6 +15,7 @@ pub mod sandbox;
 pub mod table;
 mod unit_resources;
 mod units;
+pub mod validation;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

@@ -182,7 +182,7 @@ fn name_parts(kind: &str) -> [(String, String); 4] {
         .map(|(name, value)| (name.to_owned(), value.to_owned()))
 }
 
-fn parameters(model: &mut Model<'_>, id: ResourceId, node: Option<NodeId>) -> BTreeMap<String, String> {
+pub(crate) fn parameters(model: &mut Model<'_>, id: ResourceId, node: Option<NodeId>) -> BTreeMap<String, String> {
     state::parameters(model, id, node)
         .iter()
         .map(|(name, value)| (name.to_string(), value.to_string()))
@@ -200,6 +200,11 @@ fn call(model: &mut Model<'_>, id: ResourceId, node: NodeId) -> Option<Call> {
     {
         return None;
     }
+    Some(agent_call(model, id, node))
+}
+
+pub(crate) fn agent_call(model: &mut Model<'_>, id: ResourceId, node: NodeId) -> Call {
+    let it = &model.resources[id];
     let instance = if it.unique { it.id.to_string() } else { it.configured_id.to_string() };
     let meta = |(name, value): (&scheduler::model::Name, &scheduler::model::Name)| {
         (format!("CRM_meta_{name}").replace('-', "_"), value.to_string())
@@ -215,11 +220,5 @@ fn call(model: &mut Model<'_>, id: ResourceId, node: NodeId) -> Option<Call> {
     all.insert("CRM_meta_timeout".to_owned(), timeout_ms.to_string());
     all.insert("CRM_meta_on_node".to_owned(), model.nodes[node].name.to_string());
     all.insert("CRM_meta_on_node_uuid".to_owned(), model.nodes[node].id.to_string());
-    Some(Call {
-        agent: subjects::agent_name(model, id),
-        instance,
-        parameters: all,
-        timeout_ms,
-        ..Call::default()
-    })
+    Call { agent: subjects::agent_name(model, id), instance, parameters: all, timeout_ms, ..Call::default() }
 }

@@ -230,6 +230,11 @@ impl Client {
         }
     }
 
+    /// Has the agents validate the resources that a change would create or redefine. The results are sorted by resource.
+    pub fn validate(&mut self, change: &api::CibChange) -> Result<Vec<api::Validation>> {
+        self.post("/cib/validate", change)
+    }
+
     /// The node's warning if the last request made a change that it could not store. The first one of a command is also
     /// printed on standard error.
     pub fn not_stored(&self) -> Option<&str> {

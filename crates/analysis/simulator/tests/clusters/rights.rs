@@ -101,6 +101,7 @@ fn requests() -> Vec<(Request, &'static str)> {
         (Request::ForgetFencing { target: None }, "status writer"),
         (Request::Register(RegistryChange::NoDevice { id: "d".to_owned() }), ""),
         (Request::RemoveNode { name: node() }, "writer"),
+        (Request::Checks(cluster::checks::CheckRequest::Validate(Vec::new())), ""),
         (Request::Status, MEMBERS),
         (Request::WaitSettled, MEMBERS),
         (

@@ -144,6 +144,14 @@ fn unchecked(reason: &str) -> HostIssue {
 }
 
 impl Table {
+    /// Without the rest of the health assessment.
+    pub(crate) fn assess(cib: &cib::Cib, now: cib::iso8601::Clock, checks: &api::Checks) -> Table {
+        let facts = crate::why::Facts::default();
+        let mut run = Run::new(cib, now, &facts);
+        let subjects = Subjects::of(&run.model);
+        Table::of(&mut run, &subjects, checks)
+    }
+
     pub(super) fn of(run: &mut Run<'_>, subjects: &Subjects, checks: &api::Checks) -> Table {
         let definitions =
             Vec::from_iter(subjects.all.iter().map(|it| subjects::definition(&mut run.model, it.checked)));

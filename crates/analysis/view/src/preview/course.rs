@@ -111,6 +111,7 @@ pub(super) struct Course {
     timeouts: u64,
     pub quorum: Quorum,
     pub equipment: Equipment,
+    pub checks: api::Checks,
     pub fencings: Vec<Fencing>,
     /// Why nodes that have to be fenced cannot be.
     pub failed_fencings: BTreeSet<String>,

@@ -8,6 +8,7 @@ mod caveats;
 mod course;
 mod edit;
 mod fencing;
+mod hosts;
 mod json;
 mod measured;
 mod outage;
@@ -132,6 +133,11 @@ impl Trial {
         (self.course.quorum.votes, self.course.equipment) = (votes, equipment);
     }
 
+    /// Adds the reports of the hosts.
+    pub fn set_checks(&mut self, checks: api::Checks) {
+        self.course.checks = checks;
+    }
+
     /// Adds to [`Preview::unknown`].
     pub fn add_unknown(&mut self, what: &str) {
         self.course.unknowns.insert(what.to_owned());
@@ -234,7 +240,7 @@ impl Trial {
             configuration: !same_configuration(&self.original, &self.document),
             fenced: self.course.fencings.clone(),
             loses_quorum: self.course.quorum.is_lost(),
-            warnings: comparison.warnings(),
+            warnings: [comparison.warnings(), hosts::warnings(&cibs, self.now, &self.course.checks, &self.course.steps)].concat(),
             unknown: comparison.unknowns(),
             degraded: down
                 .iter()

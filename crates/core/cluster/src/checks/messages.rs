@@ -26,6 +26,8 @@ pub enum CheckRequest {
         action: Action,
         subjects: Vec<String>,
     },
+    /// Only of a daemon, which has checked that its client may make the change.
+    Validate(Vec<ValidationCall>),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -97,6 +99,17 @@ pub struct Order {
     pub action: Action,
     /// Empty for all.
     pub subjects: Vec<String>,
+    /// From level 6 on. A checker gets only those of its host.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub validations: Vec<ValidationCall>,
+}
+
+/// A call of an agent with parameters that are not configured yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ValidationCall {
+    pub node: NodeName,
+    /// In the daemons' own format.
+    pub call: String,
 }
 
 /// What hosts do besides the passive checks.

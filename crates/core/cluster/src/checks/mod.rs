@@ -59,6 +59,13 @@ fn push_recent<T>(all: &mut Vec<T>, new: T) {
     all.drain(..all.len().saturating_sub(KEPT));
 }
 
+fn send_order(request: RequestId, action: Action, subjects: Vec<String>, validations: Vec<ValidationCall>, cx: &mut Context) -> Reply {
+    // unique also if two nodes are asked at once
+    let id = cx.now.epoch_ms.unsigned_abs() * 1000 + (u64::from(cx.config().id.0) + request.0 % 1000 * 37) % 1000;
+    cx.send(Body::Checks(CheckMessage::Order(Order { id, action, subjects, validations })));
+    Reply::Checks(CheckReply::Ordered(id))
+}
+
 impl Checks {
     /// A host that has left or restarted may have changed meanwhile, so its report is dropped.
     pub fn begin_term(&mut self, members: &Members) {
@@ -115,8 +122,9 @@ impl Checks {
             }
             let copies =
                 self.copies.iter().filter(|it| it.nodes.iter().any(|name| node == *name)).cloned().collect();
-            let due =
-                Due { stamp: self.stamp, node, key: self.key.clone(), orders: self.orders.clone(), copies };
+            let mut orders = self.orders.clone();
+            orders.iter_mut().for_each(|it| it.validations.retain(|it| it.node == node));
+            let due = Due { stamp: self.stamp, node, key: self.key.clone(), orders, copies };
             out.push(Output::Reply { id, reply: Reply::Checks(CheckReply::Due(due)) });
         }
     }
@@ -168,13 +176,14 @@ impl Checks {
             CheckRequest::Order { action: Action::Service, .. } if !cx.has(Feature::ServiceChecks) => {
                 unavailable("some nodes run a release before 0.5.0")
             }
-            CheckRequest::Order { action, subjects } => {
-                // unique also if two nodes are asked at once
-                let number = cx.now.epoch_ms.unsigned_abs() * 1000
-                    + (u64::from(cx.config().id.0) + id.0 % 1000 * 37) % 1000;
-                cx.send(Body::Checks(CheckMessage::Order(Order { id: number, action, subjects })));
-                Reply::Checks(CheckReply::Ordered(number))
+            CheckRequest::Order { action, subjects } => send_order(id, action, subjects, Vec::new(), cx),
+            CheckRequest::Validate(_) if !cx.has(Feature::Validations) => {
+                unavailable("some nodes run a release before 0.6.0")
             }
+            CheckRequest::Validate(calls) if calls.iter().map(|it| it.call.len()).sum::<usize>() > MAX_REPORT => {
+                unavailable("the change is too large")
+            }
+            CheckRequest::Validate(calls) => send_order(id, Action::Passive, Vec::new(), calls, cx),
         };
         cx.reply(id, reply);
     }

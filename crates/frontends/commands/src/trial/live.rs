@@ -5,7 +5,7 @@ use api::{FenceDevice, Status};
 use cluster_types::RegisteredDevice;
 use view::preview::{Equipment, Trial};
 
-/// Gives a trial the votes and the registered fence devices.
+/// Gives a trial the votes, the registered fence devices and the host checks.
 pub fn inform(trial: &mut Trial, status: &Status) {
     let device =
         |FenceDevice { device: id, agent, parameters }| RegisteredDevice { id, agent, parameters }.device();
@@ -15,6 +15,7 @@ pub fn inform(trial: &mut Trial, status: &Status) {
             .map_or(cluster_types::ring::DEFAULT_QUORUM_DEVICE_TIMEOUT, |it| it.device_timeout),
         false => 0,
     };
+    trial.set_checks(status.checks.clone().unwrap_or_default());
     trial.set_live(host::votes::of_status(status), Equipment { registered, quorum_delay });
 }
 

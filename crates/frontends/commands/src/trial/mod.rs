@@ -67,7 +67,7 @@ fn live_copy() -> Result<Option<Copy>, Problem> {
 /// A trial that begins with this CIB, and knows the votes and durations of the running cluster.
 pub fn of_cluster(client: &mut Client, document: xml::Document) -> Result<Trial, Problem> {
     let mut trial = Trial::new(document, clock::now().into());
-    inform(&mut trial, &client.status()?);
+    inform(&mut trial, &client.status_with_checks()?);
     // refused for users who may not read everything
     measure(&mut trial, client.stored_events().unwrap_or_default().iter());
     Ok(trial)

@@ -20,6 +20,7 @@ mod secrets;
 mod sessions;
 mod stored;
 mod unstored;
+mod validation;
 
 use std::convert::Infallible;
 use std::io;
@@ -183,6 +184,7 @@ macro_rules! interface {
 interface! {
     get "/v1/cib" => routes::cib,
     post "/v1/cib" => routes::change_cib,
+    post "/v1/cib/validate" => validation::validate,
     get "/v1/status" => routes::status,
     post "/v1/checks" => checks::order,
     get "/v1/changes" => changes::changes,

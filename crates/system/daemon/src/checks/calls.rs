@@ -53,7 +53,7 @@ pub(super) async fn ask_service(context: &Context, id: &str, call: &Call) -> Vec
 }
 
 /// `None` if the agent has no such action.
-async fn run(context: &Context, call: &Call, action: &str) -> Option<Outcome> {
+pub(super) async fn run(context: &Context, call: &Call, action: &str) -> Option<Outcome> {
     let agent: agents::Agent = call.agent.parse().ok()?;
     let mut parameters = call.parameters.clone();
     parameters.insert("crm_feature_set".to_owned(), cluster::join::FEATURE_SET.to_owned());

@@ -4,6 +4,7 @@ mod calls;
 mod child;
 mod record;
 pub(crate) mod strays;
+mod validation;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,6 +23,7 @@ use crate::units::Units;
 use child::Child;
 use record::Past;
 pub(crate) use record::Record;
+pub(crate) use validation::TIMEOUT as VALIDATION_TIMEOUT;
 
 /// Between two rounds of passive checks.
 const PERIOD: Duration = Duration::from_secs(300);
@@ -57,6 +59,8 @@ struct Checker {
     retry: Duration,
     seen: Option<Stamp>,
     done: Vec<u64>,
+    /// The results of the orders in `done`.
+    validations: Vec<api::CheckTrial>,
     /// The last report, without what changes all the time.
     sent: Option<HostChecks>,
     stored: String,
@@ -89,6 +93,7 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
         retry: RETRY,
         seen: None,
         done: Vec::new(),
+        validations: Vec::new(),
         sent: None,
         stored,
     };
@@ -176,6 +181,7 @@ impl Checker {
             self.obey(due, order).await;
         }
         self.done = due.orders.iter().map(|it| it.id).collect();
+        self.validations.retain(|it| self.done.contains(&it.id));
         self.send(due, is_due || before.map(|it| it.joins) != Some(due.stamp.joins)).await;
         self.store();
     }
@@ -234,7 +240,7 @@ impl Checker {
     async fn obey(&mut self, due: &Due, order: &Order) {
         let is_meant = |id: &str| order.subjects.is_empty() || order.subjects.iter().any(|it| it == id);
         match order.action {
-            Action::Passive => {}
+            Action::Passive => self.validations.extend(validation::run(&self.context, order).await),
             Action::Service => self.units.try_check(order).await,
             Action::Clear => self.record.with(|past| past.clear(is_meant)),
             Action::Agents => {
@@ -336,6 +342,7 @@ impl Checker {
             ..HostChecks::default()
         };
         self.units.add_to(&mut report);
+        report.trials.extend(self.validations.iter().cloned());
         let text = serde_json::to_string(&report).unwrap_or_default();
         report.resources.iter_mut().for_each(|it| it.monitors.clear());
         if always || self.sent.as_ref() != Some(&report) {

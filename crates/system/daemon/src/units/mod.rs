@@ -179,7 +179,7 @@ impl Units {
             Err(Failure::Unusable(reason)) => (TrialResult::Unusable, reason),
             Err(Failure::Rejected(reason) | Failure::Unanswered(reason)) => (TrialResult::Failed, reason),
         };
-        lock(&self.trials).push(CheckTrial { id: order.id, result, reason });
+        lock(&self.trials).push(CheckTrial { id: order.id, resource: String::new(), result, reason });
     }
 
     pub fn add_to(&self, report: &mut HostChecks) {

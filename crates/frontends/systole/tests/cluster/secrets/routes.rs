@@ -103,6 +103,10 @@ fn requests_for(host: &Host, method: &str, path: &str) -> Vec<(String, Value)> {
         ("get", "/v1/agents/metadata") => get(&["agent=ocf:pacemaker:Dummy"]),
         ("get", "/v1/plans/{file}") => vec![(format!("/v1/plans/{}", plan(host)), Value::Null)],
         ("post", "/v1/cib") => post(cib_changes()),
+        ("post", "/v1/cib/validate") => {
+            let xml = "<nvpair id='loud-instance_attributes-passwd' value='S3CR-tried'/>";
+            post(vec![json!({ "operation": "modify", "xml": xml })])
+        }
         ("post", "/v1/changes/undo") => {
             post((2..7).map(|it| json!({ "number": it, "dry_run": true })).collect())
         }
