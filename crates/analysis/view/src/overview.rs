@@ -22,7 +22,8 @@ pub enum Tone {
 /// A group, clone, bundle or single primitive, which is as well as its worst part.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
-    pub id: String,
+    /// See [`Health::name`].
+    pub name: String,
     pub state: (Tone, String),
     /// Where it serves: of a promotable clone, the primaries.
     pub nodes: Vec<String>,
@@ -57,7 +58,7 @@ pub fn rows(health: &Health, status: &Status) -> Vec<Row> {
         let hosts = || Vec::from_iter(BTreeSet::from_iter(parts.iter().flat_map(|it| it.hosts.clone())));
         let is_up = excess.is_none() && !parts.iter().any(|it| it.is_down());
         Some(Row {
-            id: top.id.clone(),
+            name: health.name(&top.id).to_owned(),
             state: excess.map_or((tone, word.to_owned()), |it| {
                 (Tone::Bad, it.count() + if it.is_certain { "" } else { "?" })
             }),
@@ -124,7 +125,11 @@ fn facts(health: &Health, status: &Status) -> impl Iterator<Item = String> {
     };
     let tops = |is_wanted: &dyn Fn(&Service) -> bool| {
         BTreeSet::from_iter(
-            health.services.iter().filter(|it| it.excess.is_none() && is_wanted(it)).map(|it| &*it.top),
+            health
+                .services
+                .iter()
+                .filter(|it| it.excess.is_none() && is_wanted(it))
+                .map(|it| health.name(&it.top)),
         )
     };
     let hosts = |state: &str| {

@@ -180,7 +180,9 @@ impl Request {
             | Request::Status
             | Request::Changes { .. }
             | Request::WaitSettled => true,
-            Request::Checks(request) => !matches!(request, CheckRequest::Order { .. } | CheckRequest::Validate(_)),
+            Request::Checks(request) => {
+                !matches!(request, CheckRequest::Order { .. } | CheckRequest::Validate(_))
+            }
             _ => false,
         }
     }

@@ -20,6 +20,7 @@ const SLOW: &[&str] = &[
     "system-tests/system",
     "systole/cluster",
     "systole/saved_state",
+    "systole/validation",
     // they try hundreds of inputs or faults
     "fuzz/replay",
     "interlock/model",

@@ -300,7 +300,11 @@ impl Session {
 /// Without versions: status changes in between do not matter, only what is changed must fit.
 fn patch(before: &Document, after: &Document, client_name: &str) -> Option<api::CibChange> {
     let xml = Some(Patchset::compare(before, after, patchset::Options::default())?.to_document().to_string());
-    Some(api::CibChange { xml, client: client_name.to_owned(), ..api::CibChange::new(api::CibOperation::Patch) })
+    Some(api::CibChange {
+        xml,
+        client: client_name.to_owned(),
+        ..api::CibChange::new(api::CibOperation::Patch)
+    })
 }
 
 /// Replaces a schema error about generated XML by what is wrong with the command.

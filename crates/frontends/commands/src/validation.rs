@@ -49,7 +49,9 @@ pub(crate) fn confirm(client: &mut Client, change: &CibChange) -> Result<(), Pro
     if !runs_nowhere {
         return Ok(());
     }
-    eprintln!("No node has accepted these parameters. The start is likely to fail, and if the stop fails too, the node is fenced.");
+    eprintln!(
+        "No node has accepted these parameters. The start is likely to fail, and if the stop fails too, the node is fenced."
+    );
     match hint::agrees("Commit the change anyway?") {
         true => Ok(()),
         false => Err(Problem::new(exit::ERROR, "nothing was changed; --force skips the validation")),

@@ -121,7 +121,10 @@ fn show(mut source: Source, sections: &Sections, arguments: &Arguments) -> Resul
         return Ok(health.level());
     }
     if arguments.is_brief() {
-        let manual = health.overrides().into_iter().chain(moves.iter().map(short_move));
+        let manual = health
+            .overrides()
+            .into_iter()
+            .chain(moves.iter().map(|it| short_move(it, health.name(&it.resource))));
         let roll = commands::roll::summary(&configuration, &status).filter(|_| facts.stopped_roll.is_none());
         let notes = vec![("Manual", manual.collect()), ("Roll", Vec::from_iter(roll.map(|it| it.0)))];
         let problems = &view::findings::problems(cluster);
@@ -257,17 +260,17 @@ fn moves_in_force(configuration: &Configuration) -> Vec<Wish> {
     all.filter(|(constraint, _)| !is_over(*constraint)).map(|(_, wish)| wish).collect()
 }
 
-fn short_move(wish: &Wish) -> String {
+fn short_move(wish: &Wish, name: &str) -> String {
     let role = if wish.promoted { " (promoted)" } else { "" };
     let way = if wish.way == Way::Ban { "is banned from" } else { "prefers" };
-    format!("{}{role} {way} {}", wish.resource, wish.node)
+    format!("{name}{role} {way} {}", wish.node)
 }
 
 fn move_line(wish: &Wish, authors: &Authors) -> String {
     let (resource, id) = (&wish.resource, wish.id());
     let until = wish.until.clone().unwrap_or_else(|| format!("'pcs resource clear {resource}'"));
     let author = authors.iter().find(|((of, _), _)| *of == id).map(|(_, author)| format!(" ({author})"));
-    format!("{} until {until}{}", short_move(wish), author.unwrap_or_default())
+    format!("{} until {until}{}", short_move(wish, resource), author.unwrap_or_default())
 }
 
 /// What Corosync says, and what is missing; nothing on the embedded bus, and nothing for a file.

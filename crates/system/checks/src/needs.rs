@@ -182,7 +182,11 @@ fn name_parts(kind: &str) -> [(String, String); 4] {
         .map(|(name, value)| (name.to_owned(), value.to_owned()))
 }
 
-pub(crate) fn parameters(model: &mut Model<'_>, id: ResourceId, node: Option<NodeId>) -> BTreeMap<String, String> {
+pub(crate) fn parameters(
+    model: &mut Model<'_>,
+    id: ResourceId,
+    node: Option<NodeId>,
+) -> BTreeMap<String, String> {
     state::parameters(model, id, node)
         .iter()
         .map(|(name, value)| (name.to_string(), value.to_string()))

@@ -24,7 +24,9 @@ pub fn calls(before: &Document, after: &Document, now: Clock) -> BTreeMap<String
     scheduler::schedule(&mut new);
     let subjects = Subjects::of(&new);
     for (index, subject) in subjects.all.iter().enumerate() {
-        if new.resources[subject.checked].internal || !subjects::agent_name(&new, subject.checked).starts_with("ocf:") {
+        if new.resources[subject.checked].internal
+            || !subjects::agent_name(&new, subject.checked).starts_with("ocf:")
+        {
             continue;
         }
         let nodes = Vec::from_iter(subjects.hosts(index).iter().copied().filter(|it| new.nodes[*it].online));
@@ -35,13 +37,20 @@ pub fn calls(before: &Document, after: &Document, now: Clock) -> BTreeMap<String
         });
         for node in nodes.into_iter().filter(|_| is_changed) {
             let name = new.nodes[node].name.to_string();
-            calls.entry(subject.id.clone()).or_default().insert(name, agent_call(&mut new, subject.checked, node));
+            calls
+                .entry(subject.id.clone())
+                .or_default()
+                .insert(name, agent_call(&mut new, subject.checked, node));
         }
     }
     calls
 }
 
-fn definition(model: &mut Model<'_>, id: ResourceId, node: Option<NodeId>) -> (String, BTreeMap<String, String>) {
+fn definition(
+    model: &mut Model<'_>,
+    id: ResourceId,
+    node: Option<NodeId>,
+) -> (String, BTreeMap<String, String>) {
     (subjects::agent_name(model, id), parameters(model, id, node))
 }
 

@@ -274,13 +274,9 @@ fn refused(path: &Path, error: &std::io::Error) -> Error {
     match error.kind() {
         ErrorKind::PermissionDenied => Error::Permission { path: path.to_path_buf() },
         // reset: the daemon ended while this connection was in its backlog, and nothing has been sent yet
-        ErrorKind::NotFound | ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => Error::NotRunning {
-            path: path.to_path_buf(),
-            hint:
-                "start it with `systemctl start systole` or `systole daemon`, or name another node's socket \
-                   with SYSTOLE_SOCKET"
-                    .to_owned(),
-        },
+        ErrorKind::NotFound | ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => {
+            Error::NotRunning { path: path.to_path_buf(), hint: crate::not_running::advice(path).to_owned() }
+        }
         _ => broken(path, error),
     }
 }

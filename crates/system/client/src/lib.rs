@@ -8,6 +8,7 @@ mod command;
 mod connection;
 mod events;
 pub mod invocation;
+mod not_running;
 mod restart;
 mod stand_in;
 mod unstored;

@@ -172,7 +172,9 @@ impl AgentRuns {
             lock(&cancels).remove(&id);
             let result = result(id, outcome, queued);
             // a held unit is down, and its hold raises the next alarm
-            let is_running = result.status == ExecutionStatus::Done && result.exit_code.is_active() && !units.is_held(&operation.resource);
+            let is_running = result.status == ExecutionStatus::Done
+                && result.exit_code.is_active()
+                && !units.is_held(&operation.resource);
             let Ok(permit) = results.reserve().await else { return };
             // before the node can order the next operation, which may end the watcher
             if let Some(monitor) =

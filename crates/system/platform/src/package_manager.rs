@@ -21,7 +21,12 @@ const fn rpm(directory: &'static str) -> Manager {
 
 const MANAGERS: [Manager; 3] = [
     // apt keeps the first lock between its calls of dpkg
-    Manager { name: "dpkg", directory: "var/lib/dpkg", locks: &["lock-frontend", "lock"], databases: &["status"] },
+    Manager {
+        name: "dpkg",
+        directory: "var/lib/dpkg",
+        locks: &["lock-frontend", "lock"],
+        databases: &["status"],
+    },
     rpm("var/lib/rpm"),
     rpm("usr/lib/sysimage/rpm"),
 ];

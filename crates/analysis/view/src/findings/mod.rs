@@ -7,8 +7,10 @@ pub mod fencing;
 mod guards;
 mod hosts;
 mod leftovers;
+mod links;
 mod roots;
 mod services;
+mod switches;
 pub mod timing;
 mod waivers;
 

@@ -36,10 +36,17 @@ pub struct Problem {
 }
 
 impl Problem {
+    /// Whether its text has the nodes of `also_on` already.
+    pub fn names_its_nodes(&self) -> bool {
+        super::links::parts(&self.root).is_some()
+    }
+
     /// Its details and what it does to the services, a line each.
-    pub fn consequences(&self) -> Vec<String> {
+    pub fn consequences(&self, health: &Health) -> Vec<String> {
         let list = |title: &str, names: &BTreeSet<String>| {
-            (!names.is_empty()).then(|| format!("{title}: {}", abridged(names.iter().cloned(), ", ")))
+            (!names.is_empty()).then(|| {
+                format!("{title}: {}", abridged(names.iter().map(|it| health.name(it).to_owned()), ", "))
+            })
         };
         let related = self.details.first().map(|text| match self.details.len() - 1 {
             0 => format!("Related: {text}"),
@@ -104,7 +111,11 @@ pub fn problems(cluster: Cluster<'_>) -> Vec<Problem> {
         });
     let (consequences, members): (Vec<_>, Vec<_>) =
         members.partition(|it| it.subject == Subject::Consequence);
-    let links = links(&members, health);
+    let mut links = links(&members, health);
+    links.extend(
+        super::switches::shared(cluster, |id| members.iter().any(|it| it.subject == resource(id)))
+            .map(|(id, first)| (resource(&id), resource(&first))),
+    );
     let mut groups: BTreeMap<Subject, Vec<Member>> = BTreeMap::new();
     let mut of_service = BTreeMap::new();
     for it in members {
@@ -159,6 +170,9 @@ fn classify(it: &Finding, health: &Health) -> (Subject, Rank) {
     let other = || Subject::Other(it.what.clone());
     let own = || it.resources.first().map_or_else(other, |id| resource(id));
     let node = || it.node.clone().map_or_else(other, Subject::Node);
+    if let Some((link, _)) = super::links::parts(it) {
+        return (Subject::Issue(format!("link:{link}")), Rank::Diagnosis);
+    }
     if let Some(wait) = wait_of(it, health) {
         let node = wait.nodes.first().cloned().map_or_else(other, Subject::Node);
         let rank = if wait.needs_administrator { Rank::Stuck } else { Rank::Symptom };
@@ -252,8 +266,9 @@ fn is_absent(name: &str, health: &Health) -> bool {
 /// to resources or quorum.
 fn links(all: &[Member], health: &Health) -> BTreeMap<Subject, Subject> {
     let failures = all.iter().filter(|it| it.rank == Rank::Failure);
-    let failed_on = BTreeSet::from_iter(failures.clone().map(|it| (&it.subject, &it.finding.node)));
-    let failed = BTreeSet::from_iter(failures.map(|it| &it.subject));
+    let failed_on = BTreeSet::from_iter(failures.map(|it| (&it.subject, &it.finding.node)));
+    // also a device that has only a fail count, or a failed start on record
+    let failed = BTreeSet::from_iter(all.iter().map(|it| &it.subject));
     let mut links = BTreeMap::new();
     for it in all {
         let mut link = |from: Subject, to: Option<Subject>| {
@@ -346,6 +361,9 @@ fn summarise(mut all: Vec<Member>, health: &Health) -> (Rank, Problem) {
         down: tops(&mut problems.chain(wished), Service::is_down),
         blocked: tops(&mut blocked, |_| true),
     };
+    if let Some(what) = super::links::summary(findings()) {
+        problem.root.what = what;
+    }
     if let Some([remedy, others @ ..]) = wait_of(&first.finding, health).map(|it| &it.remedies[..]) {
         (problem.root.remedy, problem.alternatives) = (Remedy::Steps(remedy.clone()), others.to_vec());
     }

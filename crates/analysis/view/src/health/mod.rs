@@ -12,6 +12,7 @@ mod failover;
 mod findings;
 pub mod hosts;
 pub mod last_copy;
+mod names;
 mod pending;
 mod service;
 mod standby;

@@ -78,8 +78,9 @@ impl Service {
     /// stopped for a package upgrade.
     pub(super) fn note_failed_checks(&mut self, outages: &[super::Finding]) {
         let own = outages.iter().filter(|it| it.resources.contains(&self.id)).map(|it| &it.cause);
-        let failed =
-            Vec::from_iter(own.filter(|it| matches!(it.issue_kind(), Some("check" | super::hosts::PACKAGE_UPGRADE))));
+        let failed = Vec::from_iter(
+            own.filter(|it| matches!(it.issue_kind(), Some("check" | super::hosts::PACKAGE_UPGRADE))),
+        );
         if self.is_up() && !failed.is_empty() {
             self.state = if failed.len() < self.hosts.len() { State::Degraded } else { State::Down };
             self.obstacles.extend(failed.into_iter().cloned().map(here));

@@ -127,7 +127,7 @@ impl Health {
     /// What administrators have asked for, a few words each.
     pub fn overrides(&self) -> Vec<String> {
         let words = |it: &Finding| match &it.cause {
-            Cause::TargetRole { on, .. } => format!("{on} {}", self.short(&it.cause)),
+            Cause::TargetRole { on, .. } => format!("{} {}", self.name(on), self.short(&it.cause)),
             cause => self.short(cause),
         };
         self.wished.iter().map(words).collect()

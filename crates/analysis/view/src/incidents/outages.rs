@@ -59,7 +59,13 @@ pub(super) fn of_service(
         all.extend(before.map(|(from, end)| between(id, from, end, Some(copy), gaps, context)));
         let Some(end) = copy.end else { return all };
         let overlapping = last.filter(|_| before.is_none());
-        last = Some(overlapping.map_or((copy.node, end), |other| later(other, (copy.node, end))));
+        last = Some(overlapping.map_or((copy.node, end), |other| {
+            let (node, both) = later(other, (copy.node, end));
+            // a second copy that is stopped along with the first one has never been the service's place
+            let is_second =
+                end.incident.is_some() && end.incident == other.1.incident && !context.clones.contains(id);
+            (if is_second { other.0 } else { node }, both)
+        }));
     }
     let is_deleted = !context.nodes.is_empty() && !context.services.contains_key(id);
     all.extend(last.filter(|_| !is_deleted).map(|(from, end)| between(id, from, end, None, gaps, context)));

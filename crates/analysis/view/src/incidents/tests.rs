@@ -314,6 +314,35 @@ fn a_fencing_a_second_copy_and_a_recovery_are_incidents_even_alone() {
 }
 
 #[test]
+fn a_service_does_not_come_from_the_node_of_its_second_copy() {
+    let journal = "1 start web node2
+        9000 view came=node3
+        9100 monitor web node3 interval=0
+        9200 notice topic=second_copy resource=web nodes=node2+node3
+        9300 stop web node2
+        9400 stop web node3
+        9900 start web node2";
+    let all = incidents(&record(journal), &context());
+    let moves = all.iter().flat_map(|it| &it.outages).map(|it| (&*it.from, it.to.as_deref()));
+    assert_eq!(Vec::from_iter(moves), [("node2", Some("node2"))]);
+}
+
+#[test]
+fn a_node_is_not_asked_about_the_time_before_it_first_joined() {
+    let asked = |members: &str| {
+        let of_node = format!(
+            "1@N view members={members} quorate=true
+            70000@N started rebooted=true previous=abrupt last_alive_ms=20000 booted_ms=60000 started_ms=70000
+            71000@N view members=node1+node2 came=node1+node2 quorate=true
+            90000@N view members=node1+node2+node3 came=node3 quorate=true\n"
+        );
+        let gaps = record(&["node1", "node2"].map(|it| of_node.replace('N', it)).concat()).gaps;
+        Vec::from_iter(gaps.into_iter().flat_map(|it| it.ask)).join(" ")
+    };
+    assert_eq!(["node1+node2", "node1+node2+node3"].map(asked), ["", "node3"]);
+}
+
+#[test]
 fn a_refusal_by_the_interlock_is_not_a_failure_of_the_resource() {
     assert_eq!(summary("1 start web node1 failed=true refused=true"), [""; 0]);
 }

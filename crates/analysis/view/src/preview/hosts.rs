@@ -23,12 +23,15 @@ pub(super) fn warnings(cibs: &[Cib; 2], now: Clock, checks: &api::Checks, steps:
     for (id, node) in starts {
         let cell = table.services.iter().find(|it| it.id == id).and_then(|it| it.nodes.get(node));
         let issues = cell.into_iter().flat_map(|it| &it.issues);
-        found.extend(issues.filter(|it| matches!(it.impact, Impact::Doubt | Impact::Failed)).map(|it| (id, node, it)));
+        found.extend(
+            issues.filter(|it| matches!(it.impact, Impact::Doubt | Impact::Failed)).map(|it| (id, node, it)),
+        );
     }
     if found.is_empty() {
         return Vec::new();
     }
-    let [before, after] = cibs.each_ref().map(|it| definitions(scheduler::state::build(it, now, PlanOptions::default())));
+    let [before, after] =
+        cibs.each_ref().map(|it| definitions(scheduler::state::build(it, now, PlanOptions::default())));
     let unchanged = BTreeSet::from_iter(before.intersection(&after).map(|it| &*it.0));
     found.retain(|it| unchanged.contains(it.0));
     let text = |(id, node, issue): (&str, &String, &api::HostIssue)| {
@@ -39,5 +42,8 @@ pub(super) fn warnings(cibs: &[Cib; 2], now: Clock, checks: &api::Checks, steps:
 }
 
 fn definitions(mut model: Model<'_>) -> BTreeSet<(String, String)> {
-    subjects::list(&model).into_iter().map(|it| (it.id, subjects::definition(&mut model, it.checked))).collect()
+    subjects::list(&model)
+        .into_iter()
+        .map(|it| (it.id, subjects::definition(&mut model, it.checked)))
+        .collect()
 }

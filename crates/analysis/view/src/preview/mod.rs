@@ -240,7 +240,11 @@ impl Trial {
             configuration: !same_configuration(&self.original, &self.document),
             fenced: self.course.fencings.clone(),
             loses_quorum: self.course.quorum.is_lost(),
-            warnings: [comparison.warnings(), hosts::warnings(&cibs, self.now, &self.course.checks, &self.course.steps)].concat(),
+            warnings: [
+                comparison.warnings(),
+                hosts::warnings(&cibs, self.now, &self.course.checks, &self.course.steps),
+            ]
+            .concat(),
             unknown: comparison.unknowns(),
             degraded: down
                 .iter()

@@ -123,19 +123,18 @@ fn promotion(it: &Service) -> Option<String> {
 
 /// How long, and how that is known.
 fn interruption(time: Moment) -> String {
-    let bound = format!("at most {} if no action fails", upper_bound(time.at_most));
-    match time.measured {
-        0 => format!("interrupted for {bound}"),
-        measured => format!("interrupted for about {} ({bound})", duration(measured)),
+    let bound = upper_bound(time.at_most).map(|it| format!("at most {it} if no action fails"));
+    match (time.measured, bound) {
+        (0, None) => "interrupted for a time that has not been measured yet".to_owned(),
+        (0, Some(bound)) => format!("interrupted for {bound}"),
+        (measured, None) => format!("interrupted for about {}", duration(measured)),
+        (measured, Some(bound)) => format!("interrupted for about {} ({bound})", duration(measured)),
     }
 }
 
-/// Like [`duration`], but never rounded down.
-pub fn upper_bound(milliseconds: u64) -> String {
-    match milliseconds {
-        0..=300_000 => format!("{} s", milliseconds.div_ceil(1000)),
-        _ => format!("{} min", milliseconds.div_ceil(60_000)),
-    }
+/// Like [`duration`], but never rounded down. `None` beyond five minutes: a sum of so many timeouts says nothing about the outage.
+pub fn upper_bound(milliseconds: u64) -> Option<String> {
+    (milliseconds <= 300_000).then(|| format!("{} s", milliseconds.div_ceil(1000)))
 }
 
 /// `0.3 s`, `12 s`, `3 min`.

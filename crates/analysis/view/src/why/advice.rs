@@ -142,8 +142,8 @@ impl Cause {
                 format!("promoting a replica that is behind loses data; {}", self.manual_steps(manager)?)
             }
             Cause::Fencing { node, needed: true, .. } => format!(
-                "fix the fence device, then run 'pcs stonith fence {node}'. Confirming the fencing by hand corrupts data \
-                 unless {node} is powered off (docs/operate/troubleshooting.md)",
+                "fix the fence device, then run 'pcs stonith fence {node}'. Or power {node} off yourself, and only then run \
+                 'pcs stonith confirm {node}': confirming a node that still runs corrupts data",
                 node = api::shell_word(node)
             ),
             Cause::Banned { promoted: true, constraint, node, .. }

@@ -135,10 +135,9 @@ fn trouble_with_fencing_is_named_before_and_after_the_loss() {
     let health = case.health();
     let [problem] = &health.problems[..] else { panic!("{health:#?}") };
     assert!(problem.cause.sentence().starts_with("fencing of node1 failed 10 times: bad password"));
-    assert!(
-        health.services[0].is_down()
-            && !problem.cause.advice(view::why::Manager::Systole).contains("stonith confirm")
-    );
+    assert!(health.services[0].is_down() && problem.cause.risk() == view::why::Risk::DataLoss);
+    let advice = problem.cause.explanation(view::why::Manager::Systole).unwrap();
+    assert!(advice.contains("off yourself, and only then run 'pcs stonith confirm node1'"), "{advice}");
 }
 
 #[test]

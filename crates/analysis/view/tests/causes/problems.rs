@@ -157,3 +157,45 @@ fn under_pacemaker_only_the_remedy_is_in_its_terms() {
     let text = view::why::text(&case.why("A").unwrap());
     assert!(text.contains("(systemctl start systole-x)") && text.contains("start pacemaker there"), "{text}");
 }
+
+#[test]
+fn a_link_that_both_ends_report_is_one_problem() {
+    let mut case = checked(&[], 1);
+    for (host, peer) in case.facts.hosts.as_mut().unwrap().hosts.iter_mut().zip(["node2", "node1"]) {
+        host.issues.push(HostIssue::new(
+            "link",
+            &format!("1:{peer}"),
+            Impact::Risk,
+            "it is down",
+            "repair it",
+        ));
+    }
+    let links = case.problems().into_iter().filter(|it| it.root.number == 55).map(|it| it.root.what);
+    assert_eq!(Vec::from_iter(links), ["Corosync's link 1 is down between node1 and node2"]);
+}
+
+#[test]
+fn the_failed_devices_of_one_switch_are_one_problem() {
+    let count = |other_address: &str| {
+        let device = |id: &str, address: &str| {
+            let parameters = attributes(&format!("{id}-p"), &[("ip", address)]);
+            format!(r#"<primitive id="{id}" class="stonith" type="fence_x">{parameters}</primitive>"#)
+        };
+        let resources = device("F", "10.0.0.9") + &device("G", other_address);
+        let states = [failed_start(1, "F"), failed_start(2, "G")];
+        let case = Case { options: String::new(), resources, states, ..running() };
+        case.problems().iter().filter(|it| it.resources.iter().any(|id| id == "F" || id == "G")).count()
+    };
+    assert_eq!(["10.0.0.9", "10.0.0.8"].map(count), [1, 2]);
+}
+
+#[test]
+fn a_group_has_the_name_of_its_service_unless_it_has_another_one() {
+    let name = |members: &[&str]| {
+        let members = String::from_iter(members.iter().map(|id| dummy(id, "")));
+        let case = Case { resources: format!(r#"<group id="Web-group">{members}</group>"#), ..running() };
+        case.health().name("Web-group").to_owned()
+    };
+    assert_eq!(name(&["Web-address", "Web"]), "Web");
+    assert_eq!([name(&["Web-address", "Web", "Webmail"]), name(&["Web-address"])], ["Web-group"; 2]);
+}

@@ -91,6 +91,20 @@ pub struct Due {
     pub orders: Vec<Order>,
     /// The latest ones on this node.
     pub copies: Vec<SecondCopy>,
+    /// The latest ones that concern this node.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cleanups: Vec<Cleanup>,
+}
+
+/// A client has cleared failures.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cleanup {
+    /// Ids of primitives; `None` for all.
+    pub resources: Option<Vec<String>>,
+    /// `None` for all.
+    pub node: Option<String>,
+    /// Epoch milliseconds of its delivery on this member.
+    pub at_ms: i64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

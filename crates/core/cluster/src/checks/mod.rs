@@ -22,7 +22,7 @@ pub use messages::*;
 /// Begins the name of the private attribute of a node where a start has failed its service check.
 pub const FAILED_CHECK_PREFIX: &str = "systole-check-failed-";
 
-/// So many orders, and so many second copies, are kept for checkers that are busy.
+/// So many orders, second copies and cleanups are kept for checkers that are busy.
 const KEPT: usize = 32;
 
 /// Characters.
@@ -36,6 +36,7 @@ pub(crate) struct Checks {
     key: Option<String>,
     orders: Vec<Order>,
     copies: Vec<SecondCopy>,
+    cleanups: Vec<Cleanup>,
     /// The resources with too many copies in the DC's last plan.
     doubled: BTreeSet<String>,
     /// The members of the last round.
@@ -59,9 +60,16 @@ fn push_recent<T>(all: &mut Vec<T>, new: T) {
     all.drain(..all.len().saturating_sub(KEPT));
 }
 
-fn send_order(request: RequestId, action: Action, subjects: Vec<String>, validations: Vec<ValidationCall>, cx: &mut Context) -> Reply {
+fn send_order(
+    request: RequestId,
+    action: Action,
+    subjects: Vec<String>,
+    validations: Vec<ValidationCall>,
+    cx: &mut Context,
+) -> Reply {
     // unique also if two nodes are asked at once
-    let id = cx.now.epoch_ms.unsigned_abs() * 1000 + (u64::from(cx.config().id.0) + request.0 % 1000 * 37) % 1000;
+    let id =
+        cx.now.epoch_ms.unsigned_abs() * 1000 + (u64::from(cx.config().id.0) + request.0 % 1000 * 37) % 1000;
     cx.send(Body::Checks(CheckMessage::Order(Order { id, action, subjects, validations })));
     Reply::Checks(CheckReply::Ordered(id))
 }
@@ -124,7 +132,9 @@ impl Checks {
                 self.copies.iter().filter(|it| it.nodes.iter().any(|name| node == *name)).cloned().collect();
             let mut orders = self.orders.clone();
             orders.iter_mut().for_each(|it| it.validations.retain(|it| it.node == node));
-            let due = Due { stamp: self.stamp, node, key: self.key.clone(), orders, copies };
+            let is_meant = |it: &&Cleanup| it.node.as_ref().is_none_or(|name| node == *name);
+            let cleanups = self.cleanups.iter().filter(is_meant).cloned().collect();
+            let due = Due { stamp: self.stamp, node, key: self.key.clone(), orders, copies, cleanups };
             out.push(Output::Reply { id, reply: Reply::Checks(CheckReply::Due(due)) });
         }
     }
@@ -180,7 +190,9 @@ impl Checks {
             CheckRequest::Validate(_) if !cx.has(Feature::Validations) => {
                 unavailable("some nodes run a release before 0.6.0")
             }
-            CheckRequest::Validate(calls) if calls.iter().map(|it| it.call.len()).sum::<usize>() > MAX_REPORT => {
+            CheckRequest::Validate(calls)
+                if calls.iter().map(|it| it.call.len()).sum::<usize>() > MAX_REPORT =>
+            {
                 unavailable("the change is too large")
             }
             CheckRequest::Validate(calls) => send_order(id, Action::Passive, Vec::new(), calls, cx),
@@ -211,6 +223,19 @@ impl Checks {
                 self.note_news();
             }
         }
+    }
+
+    /// The hosts keep their own record of failures, which a cleanup concerns too.
+    pub fn note_cleanup(&mut self, resource: Option<&str>, node: Option<&str>, cx: &Context) {
+        let primitives =
+            |id| cx.replica().executor_ids(id).iter().map(|it| cib::base_name(it).to_owned()).collect();
+        let cleanup = Cleanup {
+            resources: resource.map(primitives),
+            node: node.map(str::to_owned),
+            at_ms: cx.now.epoch_ms,
+        };
+        push_recent(&mut self.cleanups, cleanup);
+        self.note_news();
     }
 
     /// Reports the copies that the DC's previous plan did not have.

@@ -104,6 +104,10 @@ impl Node {
                 return self.on_attributes(&[update], Some(&asker));
             }
             Request::Cleanup { resource, node, operation, interval, only_failed } => {
+                // the daemon's own cleanups repair nothing
+                if operation.is_none() && *client != Client::of_cluster() {
+                    self.checks.note_cleanup(resource.as_deref(), node.as_deref(), &self.cx);
+                }
                 let what =
                     Forget { resource, node, operation, interval, only_failed, by_administrator: true };
                 self.on_forget(from, &[what], at);

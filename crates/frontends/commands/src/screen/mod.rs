@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::io::IsTerminal;
 
 use view::findings::{Problem, Severity};
-use view::health::{Health, abridged};
+use view::health::{Health, Level, abridged};
 use view::overview::{self, Row, Tone, count};
 use view::status::Status;
 use view::why::{Remedy, Risk};
@@ -110,8 +110,19 @@ impl Screen<'_> {
         self.size.columns.min(WIDEST_TEXT) - LABEL
     }
 
+    /// No row is more alarming than the verdict.
+    fn label(&self, severity: Severity) -> (&'static str, Colour) {
+        match severity {
+            Severity::Critical if self.health.is_critical() => ("Critical", Colour::Red),
+            Severity::Critical if self.health.level() == Level::Problem => ("Problem", Colour::Red),
+            Severity::Critical | Severity::Warning => ("Warning", Colour::Yellow),
+            Severity::Note => ("Note", Colour::Dim),
+        }
+    }
+
     fn last_line(&self, hidden: &[Problem]) -> String {
-        let critical = hidden.iter().filter(|it| it.severity == Severity::Critical).count();
+        let critical =
+            hidden.iter().filter(|it| it.severity == Severity::Critical && self.health.is_critical()).count();
         let (colour, text) = match (hidden.len(), critical) {
             (0, _) => (Colour::Dim, "More: systole status --full, systole doctor".to_owned()),
             (all, 0) => (Colour::Dim, format!("{}: systole doctor", count(all, "more finding"))),
@@ -173,11 +184,11 @@ impl Screen<'_> {
     fn problem(&self, it: &Problem, is_tight: bool) -> Block {
         let (root, columns) = (&it.root, self.text_width());
         let what = match abridged(it.also_on.iter().cloned(), ", ") {
-            others if others.is_empty() => root.what.clone(),
+            others if others.is_empty() || it.names_its_nodes() => root.what.clone(),
             others => format!("{} (also {others})", root.what),
         };
         let mut lines = wrap(&what, columns, if is_tight { 2 } else { 4 });
-        let mut details = it.consequences();
+        let mut details = it.consequences(self.health);
         if details.is_empty()
             && root.cause.as_ref().is_some_and(|it| it.issue_kind().is_some())
             && !it.resources.is_empty()
@@ -213,11 +224,7 @@ impl Screen<'_> {
         let overflow: usize = remedy.iter().map(|line| (LABEL + 2 + width(line)) / self.size.columns).sum();
         let arrows = std::iter::once("-> ").chain(std::iter::repeat("   "));
         lines.extend(arrows.zip(remedy).map(|(arrow, line)| paint(Some(Colour::Bold), arrow) + &line));
-        let (label, colour) = match it.severity {
-            Severity::Critical => ("Critical", Colour::Red),
-            Severity::Warning => ("Warning", Colour::Yellow),
-            Severity::Note => ("Note", Colour::Dim),
-        };
+        let (label, colour) = self.label(it.severity);
         let lines = [vec![String::new()], labelled(label, Some(colour), lines)].concat();
         Block { height: lines.len() + overflow, lines }
     }
@@ -246,7 +253,7 @@ fn columns(rows: &[Row], room: usize) -> Vec<String> {
         .map(|it| (Some(Colour::Dim), vec![it.to_owned()]));
     let cells = |it: &Row| {
         [
-            (None, vec![it.id.clone()]),
+            (None, vec![it.name.clone()]),
             (colour_of(it.state.0), vec![it.state.1.clone()]),
             (None, it.nodes.clone()),
             (None, it.addresses.clone()),

@@ -113,7 +113,7 @@ fn problem(it: &Problem, scene: &Scene) -> Attention {
         root.offer = failed.and_then(|count| offer(Remedy::ReviewFailures(count.resource.clone()), scene));
     }
     let alternatives = it.alternatives.iter().map(|text| format!("; or {text}"));
-    let details = it.consequences().into_iter().chain(it.root.caution.clone());
+    let details = it.consequences(&scene.health).into_iter().chain(it.root.caution.clone());
     Attention {
         nodes: root.nodes.into_iter().chain(it.also_on.clone()).collect(),
         resources: Vec::from_iter(it.resources.clone()),

@@ -128,7 +128,9 @@ fn kind(it: &Service) -> Kind {
 
 fn time(it: Moment) -> String {
     match (duration(it.measured), upper_bound(it.at_most)) {
-        (_, at_most) if it.measured == 0 => format!("at most {at_most}"),
-        (measured, at_most) => format!("about {measured}, at most {at_most}"),
+        (_, None) if it.measured == 0 => "a time that has not been measured yet".to_owned(),
+        (_, Some(at_most)) if it.measured == 0 => format!("at most {at_most}"),
+        (measured, None) => format!("about {measured}"),
+        (measured, Some(at_most)) => format!("about {measured}, at most {at_most}"),
     }
 }

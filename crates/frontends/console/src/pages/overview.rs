@@ -74,6 +74,8 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
     let mut rows = rows(&scene.status);
     for row in &mut rows {
         row.failover = failover(scene, &row.id);
+        let addresses = scene.health.addresses.get(&row.id).into_iter().flatten();
+        row.addresses = addresses.map(|it| scene.mask.text(it)).collect();
         add_health(row, scene);
     }
     let (tone, verdict) = if let Some(text) = view::overview::excess(&scene.health) {
@@ -180,7 +182,7 @@ fn failover(scene: &Scene, id: &str) -> Option<(&'static str, String)> {
 fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
     let health = &scene.health;
     let tops = |is_wanted: fn(&Service) -> bool| -> BTreeSet<&str> {
-        health.services.iter().filter(|it| is_wanted(it)).map(|it| &*it.top).collect()
+        health.services.iter().filter(|it| is_wanted(it)).map(|it| health.name(&it.top)).collect()
     };
     let (down, degraded) = (tops(Service::is_down), tops(|it| it.state == State::Degraded));
     let stuck = tops(|it| it.state == State::Down);

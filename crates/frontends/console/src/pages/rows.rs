@@ -40,6 +40,9 @@ pub struct Row {
     /// Whether it could fail over now, and why not.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failover: Option<(&'static str, String)>,
+    /// The floating addresses at which clients reach it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub addresses: Vec<String>,
     /// By the node's place in the list of nodes.
     pub marks: BTreeMap<usize, Mark>,
 }
@@ -195,6 +198,7 @@ fn row(common: &Common, kind: &'static str, depth: usize) -> Row {
         state: String::new(),
         note: common.note.clone(),
         failover: None,
+        addresses: Vec::new(),
         marks: BTreeMap::new(),
     }
 }

@@ -14,6 +14,7 @@ mod front_ends;
 mod history;
 mod host;
 mod kills;
+mod leftovers;
 mod maintenance;
 mod masks;
 mod mistakes;

@@ -223,7 +223,7 @@ pub(super) async fn operate(
         _ => Some(ANSWER),
     };
     let is_leaving = matches!(operation, Operation::Shutdown { .. });
-    let removes_node = matches!(operation, Operation::RemoveNode { .. });
+    let removed = if let Operation::RemoveNode { node } = &operation { Some(node.clone()) } else { None };
     let local = match &caller.context.engine {
         Some(engine) => engine.local().name.to_string(),
         None => match caller.ask(cluster::Request::Status, Some(ANSWER)).await? {
@@ -236,8 +236,11 @@ pub(super) async fn operate(
     let version = match &reply {
         Reply::Changed { version, configuration, .. } => configuration.then(|| version.clone()),
         // its reply has no version
-        _ if removes_node => match caller.ask(cluster::Request::Status, Some(ANSWER)).await {
-            Ok(Reply::Status(status)) => Some(status.cib_version),
+        _ if removed.is_some() => match caller.ask(cluster::Request::Status, Some(ANSWER)).await {
+            Ok(Reply::Status(status)) => {
+                forget_failed_fencing(&caller, removed, &status).await;
+                Some(status.cib_version)
+            }
             _ => None,
         },
         _ => None,
@@ -256,6 +259,15 @@ pub(super) async fn operate(
         _ => Vec::new(),
     };
     Ok((not_stored, Json(Done { messages })))
+}
+
+/// A host that later joins with the name of a removed node must not inherit its failures.
+async fn forget_failed_fencing(caller: &Caller, target: Option<String>, status: &cluster::NodeStatus) {
+    let mut own = status.fencing.iter().filter(|it| target.as_deref().is_some_and(|name| it.target == name));
+    if own.any(|it| it.state == cluster::fencing::FenceState::Failed) {
+        // the node is removed in any case, and 'pcs stonith history cleanup' does the same
+        let _ = caller.ask(cluster::Request::ForgetFencing { target }, Some(ANSWER)).await;
+    }
 }
 
 /// Agent classes, providers or types of this host.

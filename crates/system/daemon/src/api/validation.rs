@@ -36,9 +36,14 @@ pub(super) async fn validate(caller: Caller, Sent(change): Sent<CibChange>) -> A
         return Err(Problem::new("failed", 70, "the node returned no CIB").into());
     };
     let calls = crate::blocking::forecast(move |clock| {
-        Some(checks::validation::calls(&Document::parse(&before).ok()?, &Document::parse(&after).ok()?, clock))
+        Some(checks::validation::calls(
+            &Document::parse(&before).ok()?,
+            &Document::parse(&after).ok()?,
+            clock,
+        ))
     });
-    let calls = calls.await.flatten().ok_or_else(|| Problem::new("failed", 70, "the change cannot be analysed"))?;
+    let calls =
+        calls.await.flatten().ok_or_else(|| Problem::new("failed", 70, "the change cannot be analysed"))?;
     let (mut all, mut orders) = (Vec::new(), Vec::new());
     for (index, (resource, by_node)) in calls.into_iter().enumerate() {
         for (node, call) in by_node {
@@ -57,8 +62,10 @@ pub(super) async fn validate(caller: Caller, Sent(change): Sent<CibChange>) -> A
     match run(&caller, orders).await {
         Ok(results) => {
             for it in &mut all {
-                let own = results.get(&it.node).into_iter().flatten().find(|trial| trial.resource == it.resource);
-                own.into_iter().for_each(|trial| (it.result, it.reason) = (trial.result, trial.reason.clone()));
+                let own =
+                    results.get(&it.node).into_iter().flatten().find(|trial| trial.resource == it.resource);
+                own.into_iter()
+                    .for_each(|trial| (it.result, it.reason) = (trial.result, trial.reason.clone()));
             }
         }
         Err(reason) => all.iter_mut().for_each(|it| it.reason.clone_from(&reason)),
@@ -67,7 +74,10 @@ pub(super) async fn validate(caller: Caller, Sent(change): Sent<CibChange>) -> A
 }
 
 /// The results by node, or why there are none.
-async fn run(caller: &Caller, calls: Vec<ValidationCall>) -> Result<BTreeMap<String, Vec<api::CheckTrial>>, String> {
+async fn run(
+    caller: &Caller,
+    calls: Vec<ValidationCall>,
+) -> Result<BTreeMap<String, Vec<api::CheckTrial>>, String> {
     // the calls of such a user lack the hidden parameters, and the output may quote them
     super::rights::check_reads_all(caller).await.map_err(|it| it.0.message)?;
     let nodes = Vec::from_iter(calls.iter().map(|it| it.node.to_string()));

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::{HostChecks, HostIssue, Impact, ResourceChecks};
-use cluster::checks::{Action, CheckReply, CheckRequest, Due, Order, Report, Stamp};
+use cluster::checks::{Action, CheckReply, CheckRequest, Cleanup, Due, Order, Report, Stamp};
 use cluster::{CibQuery, Client, Reply, Request};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -59,6 +59,8 @@ struct Checker {
     retry: Duration,
     seen: Option<Stamp>,
     done: Vec<u64>,
+    /// Those that the record has had.
+    cleanups: Vec<Cleanup>,
     /// The results of the orders in `done`.
     validations: Vec<api::CheckTrial>,
     /// The last report, without what changes all the time.
@@ -93,6 +95,7 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
         retry: RETRY,
         seen: None,
         done: Vec::new(),
+        cleanups: Vec::new(),
         validations: Vec::new(),
         sent: None,
         stored,
@@ -110,8 +113,10 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
         checker.work(&due).await;
         // hundreds of remote nodes would all fetch each new configuration
         let least = Duration::from_secs(if checker.context.engine.is_some() { 0 } else { 5 });
-        let has_order =
-            |it: &Option<Due>| it.as_ref().is_some_and(|it| it.orders != due.orders || it.key != due.key);
+        let has_order = |it: &Option<Due>| {
+            it.as_ref()
+                .is_some_and(|it| it.orders != due.orders || it.key != due.key || it.cleanups != due.cleanups)
+        };
         let mut orders = dues.clone();
         let _ = timeout((began.elapsed() * REST).clamp(least, TICK), orders.wait_for(has_order)).await;
     }
@@ -160,18 +165,23 @@ impl Checker {
         // orders from before this daemon's start are not carried out again
         let orders =
             Vec::from_iter(due.orders.iter().filter(|it| before.is_some() && !self.done.contains(&it.id)));
+        // an administrator is waiting for a validation, which needs no round of checks
+        let needs_round = orders.iter().any(|it| it.validations.is_empty());
         let key = due.key.clone().unwrap_or_else(|| self.own_key.clone());
         self.record.with(|past| due.copies.iter().for_each(|it| past.note_copy(it)));
+        let cleanups = due.cleanups.iter().filter(|it| !self.cleanups.contains(it));
+        self.record.with(|past| cleanups.for_each(|it| past.clean_up(it)));
+        self.cleanups.clone_from(&due.cleanups);
         let mut is_due = self.record.with(|it| it.refutes(&self.output.resources))
             || key != self.key
-            || !orders.is_empty()
+            || needs_round
             || self.next_round <= Instant::now()
             || self.record.with(|it| it.has_new_failure());
         if !is_due && before.map(|it| it.configuration) != Some(due.stamp.configuration) {
             is_due = self.watched_sections().await != self.configuration;
         }
         self.key = key;
-        if !orders.is_empty() {
+        if needs_round {
             self.units.update().await;
         }
         if is_due {

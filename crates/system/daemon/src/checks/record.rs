@@ -1,4 +1,4 @@
-//! What has happened to each resource on this host. A cleanup erases the CIB's history, but repairs nothing, so this outlives it.
+//! What has happened to each resource on this host. It outlives reboots, and a cleanup of all resources, which repairs nothing.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::sync::Mutex;
 
 use agents::{Outcome, Run, Status, exit_code};
 use api::{HostIssue, Impact, ResourceChecks};
-use cluster::checks::SecondCopy;
+use cluster::checks::{Cleanup, SecondCopy};
 use platform::process::boot_id;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
@@ -77,6 +77,9 @@ struct Resource {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Failure {
     at: i64,
+    /// The same in milliseconds, since a start can fail again right after a cleanup. 0 for one of an earlier daemon.
+    #[serde(skip)]
+    at_ms: i64,
     reason: String,
     /// Of the passive checks after it. Another one means that something was repaired.
     fingerprint: Option<String>,
@@ -157,7 +160,12 @@ impl Resource {
         } else {
             self.failures.insert(
                 operation.to_owned(),
-                Failure { at: now, reason: reason(outcome), fingerprint: None },
+                Failure {
+                    at: now,
+                    at_ms: jiff::Timestamp::now().as_millisecond(),
+                    reason: reason(outcome),
+                    fingerprint: None,
+                },
             );
             if operation == "start" {
                 note_time(&mut self.crashes, now);
@@ -185,7 +193,7 @@ impl Resource {
                 "",
                 impact,
                 text,
-                format!("fix the cause, then run {clear}"),
+                format!("fix the cause, then run 'pcs resource cleanup {id}'"),
             ));
         }
         all.extend(looping(&self.crashes, now).map(|count| {
@@ -340,6 +348,16 @@ impl Past {
         }
     }
 
+    /// Restarts the count for a restart loop. Only a cleanup that names the resource says that a failed start was repaired.
+    pub fn clean_up(&mut self, cleanup: &Cleanup) {
+        for (id, it) in &mut self.resources {
+            if cleanup.resources.as_ref().is_none_or(|named| named.contains(id)) {
+                it.crashes.retain(|at| *at > cleanup.at_ms / 1000);
+                it.failures.retain(|_, it| cleanup.resources.is_none() || it.at_ms > cleanup.at_ms);
+            }
+        }
+    }
+
     /// Forgets removed resources, and the failures of those whose host or definition has changed since.
     pub fn compare(&mut self, checked: &[checks::Checked]) {
         let fingerprints = BTreeMap::from_iter(checked.iter().map(|it| (&it.id, &it.fingerprint)));
@@ -456,6 +474,19 @@ mod tests {
             past = Past::read(state.path());
             assert_eq!(kinds(&past.resources["r"], 9).len(), left);
         }
+    }
+
+    #[test]
+    fn a_cleanup_restarts_the_count_and_clears_the_failed_start_that_it_names() {
+        let after_cleanup = |resource: Option<&str>, at_ms| {
+            let failed = after(&[0, 1, 2].map(|at| (at, "start", 1, 0)));
+            let mut past = Past { resources: [("r".to_owned(), failed)].into(), ..Past::default() };
+            past.clean_up(&Cleanup { resources: resource.map(|it| vec![it.to_owned()]), node: None, at_ms });
+            kinds(&past.resources["r"], 3).join(" ")
+        };
+        assert_eq!([Some("r"), None].map(|it| after_cleanup(it, i64::MAX)), ["", "failed-start"]);
+        assert_eq!(after_cleanup(Some("other"), i64::MAX), "failed-start restart-loop");
+        assert_eq!(after_cleanup(Some("r"), 1000), "failed-start", "the last failure came later");
     }
 
     #[test]

@@ -15,7 +15,9 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) async fn run(context: &Context, order: &Order) -> Vec<CheckTrial> {
     let mut running = tokio::task::JoinSet::new();
-    for (resource, mut call) in order.validations.iter().filter_map(|it| serde_json::from_str::<(String, Call)>(&it.call).ok()) {
+    for (resource, mut call) in
+        order.validations.iter().filter_map(|it| serde_json::from_str::<(String, Call)>(&it.call).ok())
+    {
         let (context, id) = (context.clone(), order.id);
         call.timeout_ms = crate::agent_runs::milliseconds(TIMEOUT);
         call.parameters.insert("CRM_meta_timeout".to_owned(), call.timeout_ms.to_string());

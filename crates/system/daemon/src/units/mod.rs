@@ -77,7 +77,12 @@ impl Cluster {
 
 impl Units {
     /// `directory`: for what the next daemon has to know.
-    pub fn new(systemd: Systemd, masker: Arc<Masker>, directory: &Path, alarms: mpsc::Sender<Input>) -> Units {
+    pub fn new(
+        systemd: Systemd,
+        masker: Arc<Masker>,
+        directory: &Path,
+        alarms: mpsc::Sender<Input>,
+    ) -> Units {
         Units {
             systemd,
             masker,

@@ -80,8 +80,9 @@ impl Upgrades {
         let file = directory.join(FILE);
         let stored: BTreeMap<String, Duration> =
             std::fs::read(&file).ok().and_then(|it| serde_json::from_slice(&it).ok()).unwrap_or_default();
-        let copies =
-            stored.into_iter().map(|(id, since)| (id, LocalCopy { held_since: Some(since), ..Default::default() }));
+        let copies = stored
+            .into_iter()
+            .map(|(id, since)| (id, LocalCopy { held_since: Some(since), ..Default::default() }));
         Upgrades { file, alarms, copies: Mutex::new(copies.collect()) }
     }
 
@@ -92,7 +93,10 @@ impl Upgrades {
         if before != (copy.held_since, copy.issue.is_some()) {
             let held = all.iter().filter(|it| it.1.issue.is_some()).map(|(id, it)| (id, it.held_since));
             // without the file, the next daemon's probe leads to an ordinary recovery
-            let _ = std::fs::write(&self.file, serde_json::to_vec(&BTreeMap::from_iter(held)).unwrap_or_default());
+            let _ = std::fs::write(
+                &self.file,
+                serde_json::to_vec(&BTreeMap::from_iter(held)).unwrap_or_default(),
+            );
         }
         result
     }
@@ -130,7 +134,8 @@ impl Units {
     /// Whether a monitor with this outcome is to succeed because of a package upgrade. It may begin a hold.
     pub(super) async fn holds_recovery(self: &Arc<Self>, run: &Run, outcome: &Outcome) -> bool {
         let is_down = outcome.exit_code == exit_code::NOT_RUNNING || outcome.status == Status::TimedOut;
-        let expects_stopped = run.parameters.get("CRM_meta_role").is_some_and(|it| it.eq_ignore_ascii_case("stopped"));
+        let expects_stopped =
+            run.parameters.get("CRM_meta_role").is_some_and(|it| it.eq_ignore_ascii_case("stopped"));
         if !self.owns_host || !is_down || expects_stopped {
             return false;
         }

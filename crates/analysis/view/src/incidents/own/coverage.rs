@@ -1,6 +1,6 @@
 //! The periods that no record covers. A member with quorum records all that the cluster does.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::runs::{Run, Runs};
 use crate::incidents::Context;
@@ -13,7 +13,15 @@ type Period = (u64, u64);
 
 /// Oldest first.
 pub(super) fn gaps(runs: &Runs<'_>, context: &Context) -> Vec<Gap> {
-    let members = runs.all().flat_map(|it| &it.views).flat_map(|it| it.1.members.iter().copied());
+    let views = || runs.all().flat_map(|it| &it.views);
+    let first_quorum = views().filter(|it| it.1.is_quorate).map(|it| it.0).min();
+    let mut first_seen: BTreeMap<&str, u64> = BTreeMap::new();
+    for (time, view) in views() {
+        for node in view.members.iter().copied().chain(view.lost.iter().map(|it| &*it.node)) {
+            first_seen.entry(node).and_modify(|it| *it = (*it).min(*time)).or_insert(*time);
+        }
+    }
+    let members = views().flat_map(|it| it.1.members.iter().copied());
     let nodes: BTreeSet<&str> = match context.nodes.is_empty() {
         true => members.collect(),
         false => context.nodes.keys().map(String::as_str).collect(),
@@ -24,9 +32,14 @@ pub(super) fn gaps(runs: &Runs<'_>, context: &Context) -> Vec<Gap> {
     for (from_ms, to_ms) in holes(runs.all().flat_map(|it| with_quorum(it, end)).collect(), end) {
         let witnesses = Vec::from_iter(runs.alive_at(from_ms).filter(|it| it.until >= to_ms));
         let ask = nodes.iter().filter(|it| may_know_more(runs, it, &witnesses, (from_ms, to_ms)));
-        let ask = Vec::from_iter(ask.map(|it| (*it).to_owned()));
+        let mut ask = Vec::from_iter(ask.map(|it| (*it).to_owned()));
         // fewer cannot have had quorum
-        if !ask.is_empty() && 2 * ask.len() >= nodes.len() {
+        let may_have_had_quorum = 2 * ask.len() >= nodes.len();
+        // a node that had never been a member could have quorum only together with one that had
+        if first_quorum.is_some_and(|it| it <= from_ms) {
+            ask.retain(|it| first_seen.get(&**it).is_some_and(|it| *it < to_ms));
+        }
+        if !ask.is_empty() && may_have_had_quorum {
             let covered = witnesses.iter().map(|it| it.node.to_owned()).collect();
             let to_ms = if to_ms == end { end.max(context.end_ms) } else { to_ms };
             gaps.push(Gap { from_ms, to_ms, covered, ask, is_cluster_down: false });

@@ -32,6 +32,7 @@ export interface Row {
   state: string;
   note?: string;
   failover?: [state: Readiness, reason: string];
+  addresses?: string[];
   /** By the node's index. */
   marks: Record<string, Mark>;
 }

@@ -55,6 +55,7 @@
             <span class="pill {row.tone}">{row.state}</span>
             {#if narrow}<Places {row} {nodes} />
             {:else if dense && placesOf(row, nodes).length === 1}<small>{placesOf(row, nodes)[0]}</small>{/if}
+            {#if row.addresses}<small class={{ block: dense || narrow }}>{row.addresses.join(', ')}</small>{/if}
             {#if row.note}<small class={{ block: dense }}>{row.note}</small>{/if}
             {#if narrow && row.failover}<small class="block {FAILOVER_TONES[row.failover[0]]}">failover {row.failover[0]}</small>{/if}
           </td>
