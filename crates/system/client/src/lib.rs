@@ -8,6 +8,7 @@ mod command;
 mod connection;
 mod events;
 pub mod invocation;
+mod not_running;
 mod restart;
 mod stand_in;
 mod unstored;
@@ -228,6 +229,11 @@ impl Client {
             Some(answer) => answer,
             None => self.change("/cib", change),
         }
+    }
+
+    /// Has the agents validate the resources that a change would create or redefine. The results are sorted by resource.
+    pub fn validate(&mut self, change: &api::CibChange) -> Result<Vec<api::Validation>> {
+        self.post("/cib/validate", change)
     }
 
     /// The node's warning if the last request made a change that it could not store. The first one of a command is also

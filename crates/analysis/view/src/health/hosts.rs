@@ -17,6 +17,9 @@ pub const UNCHECKED: &str = "unchecked";
 /// The issue of each copy of a service that has too many. It cannot be accepted.
 pub const EXCESS: &str = "too-many-copies";
 
+/// The issue of a unit that a package upgrade has stopped, while its recovery waits.
+pub const PACKAGE_UPGRADE: &str = "package-upgrade";
+
 /// What `systole verify`, the console and the metrics show.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Table {
@@ -141,6 +144,14 @@ fn unchecked(reason: &str) -> HostIssue {
 }
 
 impl Table {
+    /// Without the rest of the health assessment.
+    pub(crate) fn assess(cib: &cib::Cib, now: cib::iso8601::Clock, checks: &api::Checks) -> Table {
+        let facts = crate::why::Facts::default();
+        let mut run = Run::new(cib, now, &facts);
+        let subjects = Subjects::of(&run.model);
+        Table::of(&mut run, &subjects, checks)
+    }
+
     pub(super) fn of(run: &mut Run<'_>, subjects: &Subjects, checks: &api::Checks) -> Table {
         let definitions =
             Vec::from_iter(subjects.all.iter().map(|it| subjects::definition(&mut run.model, it.checked)));

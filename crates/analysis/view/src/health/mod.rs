@@ -13,6 +13,7 @@ mod failover;
 mod findings;
 pub mod hosts;
 pub mod last_copy;
+mod names;
 mod pending;
 mod service;
 mod stalls;

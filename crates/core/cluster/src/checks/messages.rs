@@ -26,6 +26,8 @@ pub enum CheckRequest {
         action: Action,
         subjects: Vec<String>,
     },
+    /// Only of a daemon, which has checked that its client may make the change.
+    Validate(Vec<ValidationCall>),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,6 +91,20 @@ pub struct Due {
     pub orders: Vec<Order>,
     /// The latest ones on this node.
     pub copies: Vec<SecondCopy>,
+    /// The latest ones that concern this node.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cleanups: Vec<Cleanup>,
+}
+
+/// A client has cleared failures.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cleanup {
+    /// Ids of primitives; `None` for all.
+    pub resources: Option<Vec<String>>,
+    /// `None` for all.
+    pub node: Option<String>,
+    /// Epoch milliseconds of its delivery on this member.
+    pub at_ms: i64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -97,6 +113,17 @@ pub struct Order {
     pub action: Action,
     /// Empty for all.
     pub subjects: Vec<String>,
+    /// From level 6 on. A checker gets only those of its host.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub validations: Vec<ValidationCall>,
+}
+
+/// A call of an agent with parameters that are not configured yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ValidationCall {
+    pub node: NodeName,
+    /// In the daemons' own format.
+    pub call: String,
 }
 
 /// What hosts do besides the passive checks.
