@@ -1,4 +1,4 @@
-//! Has the agents validate a change of the configuration before it is made (rule 5b.18.7).
+//! Has the agents validate a change of the configuration before it is made (rule 5b.18.10).
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
