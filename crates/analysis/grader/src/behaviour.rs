@@ -40,7 +40,17 @@ impl Grader<'_> {
     fn explains_fencing(&self, node: &str, time: u64) -> bool {
         let faults = Vec::from_iter(self.faults_until(time).filter(|it| it.span.from < time));
         let earlier = Vec::from_iter(faults.iter().filter(|it| it.kind == Kind::Fenced && it.hits(node)));
+        let is_fenced = |it: &Fault| it.kind == Kind::Fenced && !it.hits(node);
         let is_cause = |fault: &Fault| match fault.kind {
+            // one of two nodes must survive a split
+            Kind::Split
+                if self.truth.nodes.len() == 2
+                    && faults.iter().any(|it| {
+                        is_fenced(it) && fault.span.contains(it.span.from) && it.span.contains(time)
+                    }) =>
+            {
+                false
+            }
             // the node that carried out a fencing may be lost before it has told anybody
             kind if kind.is_loss() && !fault.hits(node) => {
                 let is_close =
@@ -51,7 +61,9 @@ impl Grader<'_> {
             }
             _ if !fault.hits(node) => false,
             Kind::FenceRequest | Kind::PowerLoss | Kind::KilledCorosync | Kind::HungService => true,
-            Kind::Split | Kind::Freeze | Kind::KilledDaemon => self.disturbs(fault),
+            Kind::Split | Kind::Freeze | Kind::PacketLoss | Kind::KilledDaemon => self.disturbs(fault),
+            // Corosync exits if it cannot store a new membership
+            Kind::BrokenDisk => faults.iter().any(|it| it.kind.is_loss() && !it.hits(node)),
             // the stop of a service that has crashed may fail
             Kind::FailedService => faults.iter().any(|it| {
                 matches!(it.kind, Kind::Stop | Kind::Standby) && it.hits(node) && it.span.overlaps(fault.span)
@@ -97,6 +109,11 @@ impl Grader<'_> {
         let primaries = family.flat_map(Service::serving).filter(|it| it.span.overlaps(self.period));
         let hosts = Vec::from_iter(primaries.filter(|it| it.span.from <= time).chain([copy]));
         let is_cause = |it: &&Fault| match it.service {
+            // a move helps only if another node reaches the clients
+            None if it.kind.cuts_clients_off() => {
+                let others = || self.truth.nodes.iter().filter(|node| **node != copy.host);
+                it.hits(&copy.host) && others().any(|node| self.truth.has_clients(node, copy.span.until))
+            }
             Some(_) => self.truth.is_of_family(it, service),
             None => hosts.iter().any(|copy| it.hits(&copy.host)),
         };
@@ -104,15 +121,19 @@ impl Grader<'_> {
             faults.iter().any(|it| it.hits(node) && (it.kind.is_loss() || it.kind.ends_manager()))
         };
         let (out, all) = (self.truth.nodes.iter().filter(is_out).count(), self.truth.nodes.len());
-        faults.iter().any(is_cause) || all > 2 && 2 * out >= all
+        let lacks_device = self.faults_until(time).any(|it| it.kind == Kind::LostQuorumDevice);
+        faults.iter().any(is_cause) || (all > 2 || lacks_device) && 2 * out >= all
     }
 
     /// Whether the fault may interrupt the services that it hits.
     fn disturbs(&self, fault: &Fault) -> bool {
         match fault.kind {
-            Kind::Split | Kind::Freeze => fault.span.length() >= self.tolerance.shortest_loss,
+            Kind::Split | Kind::Freeze | Kind::LostCarrier | Kind::LostGateway => {
+                fault.span.length() >= self.tolerance.shortest_loss
+            }
             Kind::KilledDaemon | Kind::Reinstall => self.tolerance.restarts_disturb,
             Kind::Start | Kind::Detach | Kind::Maintenance | Kind::BrokenFenceDevice => false,
+            Kind::LostQuorumDevice | Kind::BlindManager => false,
             _ => true,
         }
     }
@@ -124,7 +145,8 @@ impl Grader<'_> {
 
     /// The cluster runs on each node that is not out because of a fault. `running`: where it does at this time.
     pub fn members(&mut self, time: u64, running: &BTreeSet<String>) {
-        let is_out = |node| self.truth.faults_at(time).any(|it| it.hits(node) && it.kind.ends_manager());
+        let may_end = |kind: Kind| kind.ends_manager() || kind == Kind::BrokenDisk;
+        let is_out = |node| self.truth.faults_at(time).any(|it| it.hits(node) && may_end(it.kind));
         for node in self.truth.nodes.iter().filter(|it| !running.contains(*it) && !is_out(it)) {
             self.grades.judge(Check::NoRecovery, Some(format!("the cluster has ended by itself on {node}")));
         }

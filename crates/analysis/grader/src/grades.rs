@@ -23,11 +23,13 @@ pub enum Check {
     MissingFencing,
     UnequalAnswers,
     UnknownCauses,
+    WrongOutcome,
+    UnnamedCause,
 }
 
 impl Check {
     /// Each with its name in reports and in the lists of known faults.
-    pub const ALL: [(Check, &str); 18] = [
+    pub const ALL: [(Check, &str); 20] = [
         (Check::SecondCopy, "second-copy"),
         (Check::LostWrite, "lost-write"),
         (Check::NeedlessFencing, "needless-fencing"),
@@ -46,6 +48,8 @@ impl Check {
         (Check::MissingFencing, "missing-fencing"),
         (Check::UnequalAnswers, "unequal-answers"),
         (Check::UnknownCauses, "unknown-causes"),
+        (Check::WrongOutcome, "wrong-outcome"),
+        (Check::UnnamedCause, "unnamed-cause"),
     ];
 
     #[must_use]
@@ -80,7 +84,7 @@ pub struct Grades {
 
 impl Grades {
     /// Counts one judgement. `fault` says what is wrong, if anything.
-    pub(crate) fn judge(&mut self, check: Check, fault: Option<String>) {
+    pub fn judge(&mut self, check: Check, fault: Option<String>) {
         *self.judged.entry(check).or_default() += 1;
         self.findings.extend(fault.map(|text| Finding { check, text }));
     }

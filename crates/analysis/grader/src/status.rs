@@ -47,7 +47,8 @@ impl Grader<'_> {
     pub fn failover(&mut self, node: &str, before: &Value, time: u64) {
         for said in items(&before["services"]).iter().filter(|it| it["failover"]["state"] == "ready") {
             let Some(service) = self.truth.service(text(&said["id"])) else { continue };
-            let fault = service.hosts_at(time).is_empty().then(|| {
+            let is_served = service.hosts_at(time).iter().any(|host| self.truth.has_clients(host, time));
+            let fault = (!is_served).then(|| {
                 format!("status on {node} said that {} can fail over, and one fault left it down", service.id)
             });
             self.grades.judge(Check::FalseFailover, fault);

@@ -227,26 +227,102 @@ fn a_hang_counts_only_if_a_monitor_can_see_it() {
     }
 }
 
+fn is_true(change: impl FnOnce(&mut Truth), seconds: u64, warning: &Value) -> bool {
+    failing(change, |it| it.status("b", seconds * 1000, &json!({ "services": [], "problems": [warning] })))
+        .is_empty()
+}
+
 #[test]
 fn a_warning_must_name_something_that_is_the_case() {
-    for (time, warning, is_true) in [
-        (30, "a is offline", true),
-        (30, "c is offline", false),
-        (50, "a is offline", false),
-        (15, "web has failed on c", true),
-        (50, "web has failed on c", false),
-        (30, "fencing of a failed: fix the fence device", false),
-        (50, "the daemon keeps restarting on a", false),
+    let offline = |node| json!({ "cause": "node", "node": node, "state": "offline" });
+    let failed = json!({ "cause": "failed", "resource": "web", "node": "c" });
+    for (time, warning, expected) in [
+        (30, offline("a"), true),
+        (30, offline("c"), false),
+        (50, offline("a"), false),
+        (15, failed.clone(), true),
+        (50, failed, false),
+        (30, json!({ "cause": "fencing", "node": "a" }), false),
+        (30, json!({ "cause": "host", "kind": "daemon", "node": "a" }), false),
+        (30, json!({ "cause": "last-vote", "missing": ["a"] }), true),
+        (30, json!({ "cause": "last-vote", "missing": [] }), false),
+        (30, json!({ "cause": "complaint", "node": "b", "text": "a does not answer" }), true),
     ] {
-        let said = json!({ "services": [], "problems": [{ "text": warning }] });
-        assert_eq!(failing(|_| {}, |it| it.status("b", time * 1000, &said)).is_empty(), is_true, "{warning}");
+        assert_eq!(is_true(|_| {}, time, &warning), expected, "{warning}");
     }
 }
 
 #[test]
+fn the_fields_of_a_warning_count_and_not_its_words() {
+    let warning = json!({ "cause": "node", "node": "c", "state": "offline", "text": "a is offline" });
+    assert!(!is_true(|_| {}, 30, &warning));
+    let standby = |it: &mut Truth| it.faults.push(fault(Kind::Standby, "c", 20, 40));
+    assert!(!is_true(standby, 30, &warning), "a node in standby is not offline");
+}
+
+#[test]
+fn a_warning_without_a_subject_needs_a_fault_of_the_node_that_gives_it() {
+    let warning = json!({ "cause": "waiting", "text": "something is wrong" });
+    assert!(!is_true(|_| {}, 30, &warning));
+    assert!(is_true(|it| it.faults.push(fault(Kind::BrokenDisk, "b", 20, 40)), 30, &warning));
+}
+
+#[test]
+fn the_finding_of_a_host_needs_a_fault_of_its_kind() {
+    let kinds = [
+        ("carrier", Kind::LostCarrier),
+        ("fence-device", Kind::BrokenFenceDevice),
+        ("quorum-device", Kind::LostQuorumDevice),
+        ("stale", Kind::PacketLoss),
+    ];
+    for ((name, own), (_, kind)) in kinds.into_iter().flat_map(|one| kinds.map(|other| (one, other))) {
+        let warning = json!({ "cause": "host", "kind": name, "node": "c" });
+        let change = |it: &mut Truth| it.faults = vec![fault(kind, "c", 20, 40)];
+        assert_eq!([30, 3600].map(|time| is_true(change, time, &warning)), [own == kind, false], "{name}");
+    }
+}
+
+#[test]
+fn a_loop_does_not_stay_true_for_ever() {
+    let fenced = json!({ "cause": "fencing-loop", "node": "c" });
+    let restarts = json!({ "cause": "host", "kind": "daemon", "node": "c" });
+    for (warning, kind) in [(fenced, Kind::Fenced), (restarts, Kind::KilledDaemon)] {
+        let twice = |it: &mut Truth| it.faults.extend([fault(kind, "c", 50, 51), fault(kind, "c", 60, 61)]);
+        assert_eq!([55, 70, 3600].map(|time| is_true(twice, time, &warning)), [false, true, false]);
+    }
+}
+
+#[test]
+fn one_of_two_nodes_must_survive_a_split() {
+    let fenced = |nodes: &[&str]| {
+        let change = |it: &mut Truth| {
+            it.nodes.pop();
+            it.faults = vec![fault(Kind::Split, "a", 10, 40)];
+            it.faults.extend(nodes.iter().zip(15..).map(|(node, at)| fault(Kind::Fenced, node, at, 40)));
+        };
+        failing(change, |it| it.fencings())
+    };
+    assert_eq!([fenced(&["a"]), fenced(&["b"])], [[], []]);
+    assert_eq!([fenced(&["a", "b"]), fenced(&["b", "a"])], [[Check::NeedlessFencing]; 2]);
+}
+
+#[test]
+fn a_lost_carrier_explains_a_stop_only_if_it_lasts_and_another_node_has_one() {
+    let stops = |nodes: &[&str], until| {
+        behaviour(|it| {
+            it.faults = nodes.iter().map(|node| fault(Kind::LostCarrier, node, 8, until)).collect()
+        })
+    };
+    assert_eq!(stops(&["a", "b"], 40), []);
+    assert_eq!(stops(&["a"], 9), [Check::NeedlessStop]);
+    assert_eq!(stops(&["a", "b", "c"], 40), [Check::NeedlessStop]);
+}
+
+#[test]
 fn a_start_has_failed_if_the_last_copy_on_that_node_was_killed_at_once() {
-    let said = json!({ "services": [], "problems": [{ "text": "web on c: the last start of web failed" }] });
-    for (copies, killed_on, is_true) in [
+    let warning = json!({ "cause": "host", "kind": "failed-start", "node": "c", "resources": ["web"] });
+    let said = json!({ "services": [], "problems": [warning] });
+    for (copies, killed_on, expected) in [
         (&[(16, 17)][..], "c", true),
         (&[(16, 17)], "b", false),
         (&[(12, 17)], "c", false),
@@ -258,7 +334,7 @@ fn a_start_has_failed_if_the_last_copy_on_that_node_was_killed_at_once() {
             it.services[0].copies.extend(copies.iter().map(|&(from, until)| copy("c", from, until)));
             it.faults.push(kill);
         };
-        assert_eq!(failing(change, |it| it.status("b", 50_000, &said)).is_empty(), is_true, "{copies:?}");
+        assert_eq!(failing(change, |it| it.status("b", 50_000, &said)).is_empty(), expected, "{copies:?}");
     }
 }
 
@@ -267,6 +343,8 @@ fn can_fail_over_is_wrong_if_one_fault_leaves_the_service_down() {
     let check = |it: &mut Grader<'_>| it.failover("b", &status("up", "ok"), 30_000);
     assert_eq!(failing(|_| {}, check), []);
     assert_eq!(failing(|it| it.services[0].copies[1].span.from = 45_000, check), [Check::FalseFailover]);
+    let unplugged = |it: &mut Truth| it.faults.push(fault(Kind::LostCarrier, "b", 5, 40));
+    assert_eq!(failing(unplugged, check), [Check::FalseFailover]);
 }
 
 #[test]

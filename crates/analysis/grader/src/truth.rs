@@ -55,6 +55,17 @@ pub enum Kind {
     /// The node is cut off from the others.
     Split,
     Freeze,
+    /// The node stays a member, but does not receive all messages.
+    PacketLoss,
+    /// Its interface to the clients has no carrier.
+    LostCarrier,
+    /// That interface has a carrier, but reaches neither the gateway nor the clients.
+    LostGateway,
+    LostQuorumDevice,
+    /// A folder that the cluster needs is full or read-only.
+    BrokenDisk,
+    /// Something that only the manager uses does not respond, such as D-Bus. The services are healthy.
+    BlindManager,
     KilledCorosync,
     KilledDaemon,
     /// The power switch has switched the host off.
@@ -63,6 +74,8 @@ pub enum Kind {
     BrokenFenceDevice,
     FailedService,
     HungService,
+    /// The package of a service stops it, and starts it again.
+    ServiceUpgrade,
     /// A person has started a service behind the cluster's back.
     ExtraCopy,
     /// An orderly stop of the cluster on a node, also for a reboot.
@@ -83,7 +96,21 @@ impl Kind {
     /// The others lose the host without notice.
     #[must_use]
     pub fn is_loss(self) -> bool {
-        matches!(self, Kind::PowerLoss | Kind::Split | Kind::Freeze | Kind::KilledCorosync | Kind::Fenced)
+        matches!(
+            self,
+            Kind::PowerLoss
+                | Kind::Split
+                | Kind::Freeze
+                | Kind::PacketLoss
+                | Kind::KilledCorosync
+                | Kind::Fenced
+        )
+    }
+
+    /// Clients cannot reach the host, although the other nodes can.
+    #[must_use]
+    pub fn cuts_clients_off(self) -> bool {
+        matches!(self, Kind::LostCarrier | Kind::LostGateway)
     }
 
     /// The node is out of the cluster until somebody starts it there.
@@ -108,6 +135,10 @@ impl Truth {
 
     pub fn faults_at(&self, time: u64) -> impl Iterator<Item = &Fault> {
         self.faults.iter().filter(move |it| it.span.contains(time))
+    }
+
+    pub(crate) fn has_clients(&self, node: &str, time: u64) -> bool {
+        !self.faults_at(time).any(|it| it.kind.cuts_clients_off() && it.hits(node))
     }
 
     /// Whether the fault is one of this service, or of its family.

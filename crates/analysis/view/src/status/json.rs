@@ -13,7 +13,7 @@ pub fn json(status: &Status, health: &Health) -> Value {
     let manager = health.facts.manager;
     let findings =
         |findings: &[Finding]| findings.iter().map(|it| finding(it, manager)).collect::<Vec<Value>>();
-    let complaint = |it: &Complaint| json!({ "text": it.text, "resources": [], "command": Remedy::ShowWarnings.command(manager), "risk": Risk::Safe });
+    let complaint = |it: &Complaint| json!({ "cause": "complaint", "node": it.node, "text": it.text, "resources": [], "command": Remedy::ShowWarnings.command(manager), "risk": Risk::Safe });
     let problems: Vec<Value> =
         findings(&health.problems).into_iter().chain(health.facts.complaints.iter().map(complaint)).collect();
     json!({
@@ -36,14 +36,21 @@ pub fn json(status: &Status, health: &Health) -> Value {
     })
 }
 
+/// It has the fields of its cause too, as an obstacle does.
 fn finding(it: &Finding, manager: Manager) -> Value {
-    json!({
+    let mut finding = json!({
         "text": it.cause.short(),
         "detail": it.cause.sentence(),
         "resources": it.resources,
         "command": it.cause.advice(manager),
         "risk": it.cause.risk(),
-    })
+    });
+    if let (Value::Object(all), Ok(Value::Object(typed))) = (&mut finding, serde_json::to_value(&it.cause)) {
+        for (name, value) in typed {
+            all.entry(name).or_insert(value);
+        }
+    }
+    finding
 }
 
 /// A root cause, with what follows from it.

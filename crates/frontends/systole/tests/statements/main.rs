@@ -136,7 +136,9 @@ fn each_kind_of_false_statement_is_found() {
     let ready =
         |it: &mut Value| each(it, "services", |it| it["failover"] = serde_json::json!({ "state": "ready" }));
     assert!(failing("stop node1\npower off node2", ready).contains(&Check::FalseFailover));
-    let alarm = |it: &mut Value| it["risks"] = serde_json::json!([{ "text": "node3 is offline" }]);
+    let alarm = |it: &mut Value| {
+        it["risks"] = serde_json::json!([{ "cause": "node", "node": "node3", "state": "offline" }]);
+    };
     assert_eq!(failing("fail web", alarm), [Check::FalseWarning]);
     let silence = |it: &mut Value| each(it, "incidents", |it| it["outages"] = Value::Null);
     assert_eq!(failing("fail web", silence), [Check::MissingOutage]);
