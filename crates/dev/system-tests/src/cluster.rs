@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::Arc;
 use std::thread::JoinHandle;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 use std::{fs, io};
 
 use test_support::hosts::switch::Switch;
@@ -153,6 +153,11 @@ impl<H: Hosts + ?Sized> Cluster<H> {
     /// The same, each with its time.
     pub fn take_fencings(&self) -> Vec<(SystemTime, String)> {
         self.switch.take_log()
+    }
+
+    /// See [`Switch::set_latency`].
+    pub fn set_switch_latency(&self, latency: Duration) {
+        self.switch.set_latency(latency);
     }
 
     /// The status and the end of the log of each host, to explain a failure.

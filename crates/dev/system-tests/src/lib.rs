@@ -1,5 +1,6 @@
 //! Tests of the whole program on real hosts. `tests/system.rs` lists them; the crate `benchmarks` measures with the same code.
 
+pub mod acceptance;
 pub mod api;
 pub mod cluster;
 pub mod corosync;

@@ -5,11 +5,12 @@
 //! SYSTOLE_LIVE=1 cargo test --workspace --test system -- lab::fence
 //! ```
 
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::LazyLock;
 
+use system_tests::acceptance::{self, Group};
 use system_tests::cluster::{Backend, SYSTOLE};
 use system_tests::lab::{SCENARIOS, Scenario};
 use system_tests::random_test::{self, Manager, Run};
@@ -49,6 +50,7 @@ fn tests() -> Vec<Trial> {
     let runs =
         files.iter().map(|it| Run::of_file(Manager::Systole, it).unwrap_or_else(|error| panic!("{error}")));
     tests.extend(runs.chain(random_test::long_runs()).map(random));
+    tests.extend(acceptance::groups().unwrap_or_else(|error| panic!("{error}")).into_iter().map(accept));
     tests.extend(SCENARIOS.map(|scenario| {
         test(&format!("lab::{}", scenario.name), scenario.is_in_ci, &READY, move |binary, report| {
             lab(&scenario, binary, report)
@@ -84,13 +86,25 @@ fn test(
 fn random(run: Run) -> Trial {
     let name = format!("random::{}", run.name());
     test(&name.clone(), run.name() == random_test::IN_CI, &READY, move |binary, report| {
-        match run.play(binary, None) {
-            Ok(differences) if differences.is_empty() => report.pass(1),
-            Ok(differences) => report.fail(differences.join("\n"), 1),
-            Err(error) if error.kind() == ErrorKind::Unsupported => report.skip(&name, error.to_string()),
-            Err(error) => report.fail(error.to_string(), 1),
-        }
+        graded(&name, run.play(binary, None), report);
     })
+}
+
+fn accept(group: Group) -> Trial {
+    let name = format!("acceptance::{}", group.name);
+    test(&name.clone(), group.is_in_ci, &READY, move |binary, report| {
+        graded(&name, group.play(binary), report)
+    })
+}
+
+/// `outcome`: how the grader's findings differ from the known faults.
+fn graded(name: &str, outcome: io::Result<Vec<String>>, report: &mut Report) {
+    match outcome {
+        Ok(differences) if differences.is_empty() => report.pass(1),
+        Ok(differences) => report.fail(differences.join("\n"), 1),
+        Err(error) if error.kind() == ErrorKind::Unsupported => report.skip(name, error.to_string()),
+        Err(error) => report.fail(error.to_string(), 1),
+    }
 }
 
 fn story(test: &script::Test, binary: &Path, report: &mut Report) {

@@ -113,7 +113,9 @@ fn without_version(text: &str) -> String {
 /// False for the scripts and data of other system tests, and for pages that this one does not type.
 fn is_used(root: &Path, test: &str, file: &str) -> bool {
     /// Paths in `system-tests` that only some tests use, and how the names of those begin.
-    const PRIVATE: [(&str, &str); 5] = [
+    const PRIVATE: [(&str, &str); 7] = [
+        ("acceptance/", "acceptance::"),
+        ("src/acceptance/", "acceptance::"),
         ("twin/", TWIN),
         ("src/twin/", TWIN),
         (RANDOM_FAULTS, "random::"),

@@ -37,6 +37,15 @@ const REATTACH: &str = "maintenance on; idle; detach all; finish; start all; idl
 /// They take the places of these cards in every second deck, so that both managers get the same steps otherwise.
 const ONLY_SYSTOLE: [(&str, &str); 2] = [("standby HOST", "drain HOST"), ("restart NODE,OTHER", "roll")];
 
+/// They take the places of these cards in every third deck. They draw no more numbers, so a seed keeps its other steps.
+const RARE: [(&str, &str); 5] = [
+    ("fail web", "hang web"),
+    ("fail db", "hang db"),
+    ("split HOST LOSS", "unplug HOST LOSS"),
+    ("off HOST", "break-fencing LOSS; off HOST"),
+    ("roll", "roll reboot"),
+];
+
 const LOSSES: [&str; 5] = ["1.5s", "4.5s", "6.5s", "13s", "18s"];
 const BOOTS: [&str; 3] = ["0.5s", "0.5s", "14s"];
 const PAUSES: [&str; 10] = ["0.05s", "0.1s", "0.2s", "0.35s", "0.5s", "1s", "2s", "4s", "8s", "15s"];
@@ -123,9 +132,10 @@ impl Dealer {
         let (loss, boot) = (self.random.word(&LOSSES), self.random.word(&BOOTS));
         let own = ONLY_SYSTOLE.iter().find(|it| it.0 == card && self.has_systole && self.decks % 2 == 1);
         let values = [("HOST", host), ("NODE", &node), ("OTHER", &other), ("LOSS", loss), ("BOOT", boot)];
-        values
-            .iter()
-            .fold(own.map_or(card, |it| it.1).to_owned(), |text, (name, value)| text.replace(name, value))
+        let card = own.map_or(card, |it| it.1);
+        let card =
+            RARE.iter().find(|it| it.0 == card && self.decks.is_multiple_of(3)).map_or(card, |it| it.1);
+        values.iter().fold(card.to_owned(), |text, (name, value)| text.replace(name, value))
     }
 }
 
@@ -145,6 +155,14 @@ mod tests {
             }
             assert_eq!(script.steps.iter().filter(|it| it.text.contains("wait ")).count(), 50);
             assert_eq!(Script::parse(&text).as_ref(), Ok(&script));
+        }
+    }
+
+    #[test]
+    fn the_long_runs_have_the_rare_events() {
+        let text = String::from_iter(super::super::long_runs().map(|it| it.text()));
+        for event in ["hang web", "hang db", "unplug", "break-fencing", "roll reboot"] {
+            assert!(text.contains(event), "{event}");
         }
     }
 

@@ -1,14 +1,14 @@
 //! Injects faults, notes them in the truth, and keeps track of what follows from them: commands, timers, fencings and boots.
 
 use std::collections::BTreeSet;
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, Write};
 use std::process::Child;
 use std::thread::sleep;
 use std::time::Duration;
 
 use grader::{Fault, Kind, Span};
-use test_support::hosts::at_once;
+use test_support::hosts::{Containers, at_once};
 
 use super::observer::Observer;
 use super::script::Deed;
@@ -20,6 +20,9 @@ const REBOOT: Duration = Duration::from_secs(1);
 
 /// After the end of a split or a freeze, Corosync may still drop the node within this time.
 const AFTERMATH: u64 = 3000;
+
+/// In the shared folder. The fence agent reads its settings from it.
+const SWITCH: &str = "switch";
 
 /// A command on a host.
 struct Job {
@@ -34,6 +37,7 @@ struct Job {
 enum Timer {
     Heal,
     Thaw,
+    FixFencing,
     Boot { starts_cluster: bool },
 }
 
@@ -50,6 +54,8 @@ pub struct Driver<'a> {
     rebooting: BTreeSet<String>,
     /// A fenced host boots after this time; without one, at the repair.
     pub boot_after: Option<Duration>,
+    /// The fencing history may have failures, until the repair.
+    pub has_broken_fencing: bool,
     pub dc: String,
     /// The cluster does not count as idle before this time.
     pub busy_until: u64,
@@ -70,6 +76,7 @@ impl<'a> Driver<'a> {
             off,
             rebooting,
             boot_after: None,
+            has_broken_fencing: false,
             dc,
             busy_until: 0,
         }
@@ -86,10 +93,10 @@ impl<'a> Driver<'a> {
             hosts.split(',').any(|name| match name {
                 "all" => true,
                 "dc" => **node == self.dc,
-                "web" | "db" => {
-                    truth.service(name).is_some_and(|it| it.hosts_at(now()).contains(&node.as_str()))
+                _ => {
+                    name == *node
+                        || truth.service(name).is_some_and(|it| it.hosts_at(now()).contains(&node.as_str()))
                 }
-                _ => name == *node,
             })
         };
         self.nodes.iter().filter(is_meant).cloned().collect()
@@ -215,6 +222,11 @@ impl<'a> Driver<'a> {
                     self.cluster.hosts.freeze(node, true)
                 };
             }
+            Deed::Unplug(time) => {
+                self.open(Kind::Split, on, None);
+                self.set_timer(*time, node, Timer::Heal);
+                return self.cluster.hosts_as::<Containers>()?.unplug(node);
+            }
             Deed::Off | Deed::Cycle(_) => {
                 self.open(Kind::PowerLoss, on, None);
                 self.cluster.hosts.power_off(node)?;
@@ -227,6 +239,14 @@ impl<'a> Driver<'a> {
         }
         self.open(kind, on, None);
         self.launch(node, line, repairs)
+    }
+
+    pub fn break_fencing(&mut self, time: Duration) -> io::Result<()> {
+        self.open(Kind::BrokenFenceDevice, None, None);
+        self.timers.retain(|it| it.2 != Timer::FixFencing);
+        self.set_timer(time, "", Timer::FixFencing);
+        self.has_broken_fencing = true;
+        fs::write(self.cluster.hosts.shared().join(SWITCH), "manner=fail\n")
     }
 
     fn harm(&mut self, node: &str, kind: Kind, service: &str, line: &str) -> io::Result<()> {
@@ -340,6 +360,10 @@ impl<'a> Driver<'a> {
             outcome.or_else(|error| if self.cluster.hosts.is_on(node) { Err(error) } else { Ok(()) })?;
             self.close(|it| it.kind == kind && it.hits(node));
             self.busy_until = now() + AFTERMATH;
+        }
+        if due.iter().any(|it| it.2 == Timer::FixFencing) {
+            fs::write(self.cluster.hosts.shared().join(SWITCH), "")?;
+            self.close(|it| it.kind == Kind::BrokenFenceDevice);
         }
         let is_boot = |timer: &Timer| matches!(timer, Timer::Boot { .. });
         if due.iter().any(|it| is_boot(&it.2)) {

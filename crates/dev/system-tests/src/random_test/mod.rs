@@ -3,15 +3,15 @@
 
 mod deck;
 pub mod directives;
-mod driver;
-mod files;
-mod look;
-mod observer;
+pub(crate) mod driver;
+pub(crate) mod files;
+pub(crate) mod look;
+pub(crate) mod observer;
 mod play;
-mod record;
+pub(crate) mod record;
 mod repair;
-mod script;
-mod setup;
+pub(crate) mod script;
+pub(crate) mod setup;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -89,13 +89,7 @@ impl Run {
         let known = known_faults()?;
         let folder = output.map_or_else(|| usual_folder(&self.name), Path::to_owned);
         fs::create_dir_all(&folder)?;
-        let mut record = Record {
-            name: self.name.clone(),
-            manager: self.manager,
-            truth: Default::default(),
-            steps: Vec::new(),
-            from_files: Default::default(),
-        };
+        let mut record = Record::new(&self.name, self.manager);
         let report = |record: &Record| {
             let index = record.steps.len() - 1;
             println!("  {} s", record.steps[index].period.length() / 1000);
@@ -158,7 +152,7 @@ fn case(record: &Record, index: usize) -> String {
     format!("{} {}", record.name, index + 1)
 }
 
-fn print_findings(case: &str, grades: &Grades, known: &KnownFaults) {
+pub(crate) fn print_findings(case: &str, grades: &Grades, known: &KnownFaults) {
     // a node may say the same before and after the repair
     let mut seen = BTreeSet::new();
     for it in grades.findings.iter().filter(|it| seen.insert(&it.text)) {
@@ -200,7 +194,7 @@ fn epoch(time: SystemTime) -> u64 {
     time.duration_since(UNIX_EPOCH).map_or(0, milliseconds)
 }
 
-fn now() -> u64 {
+pub(crate) fn now() -> u64 {
     epoch(SystemTime::now())
 }
 

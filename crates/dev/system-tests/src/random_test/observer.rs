@@ -118,19 +118,25 @@ impl Observer {
     }
 }
 
-/// `first`: the folder in `/proc` of a host's first process.
+/// The id in a host's pid file, if a process with this name has it. `first`: the folder in `/proc` of the host's first process.
+pub fn process(first: &Path, pid_file: &str, name: &str) -> Option<String> {
+    let root = first.join("root");
+    let pid = fs::read_to_string(root.join(pid_file)).ok()?.lines().next()?.to_owned();
+    let stat = fs::read_to_string(root.join(format!("proc/{pid}/stat"))).ok()?;
+    (stat.contains(&format!("({name}) ")) && !stat.contains(") Z ")).then_some(pid)
+}
+
+pub fn has_address(first: &Path, address: &str) -> bool {
+    fs::read_to_string(first.join("net/fib_trie")).is_ok_and(|it| it.contains(&format!(" {address}\n")))
+}
+
 pub fn census(first: &Path) -> Vec<Sighting<'static>> {
     let root = first.join("root");
-    let process = |pid_file: &str, name: &str| {
-        let pid = fs::read_to_string(root.join(pid_file)).ok()?.lines().next()?.to_owned();
-        let stat = fs::read_to_string(root.join(format!("proc/{pid}/stat"))).ok()?;
-        (stat.contains(&format!("({name}) ")) && !stat.contains(") Z ")).then_some(pid)
-    };
-    let addresses = fs::read_to_string(first.join("net/fib_trie")).unwrap_or_default();
+    let process = |pid_file: &str, name: &str| process(first, pid_file, name);
     let mut seen =
         Vec::from_iter(process("run/apache2/apache2.pid", "apache2").map(|pid| ("web", false, pid)));
-    for (service, address) in [("web-address", " 192.168.0.121\n"), ("db-address", " 192.168.0.120\n")] {
-        seen.extend(addresses.contains(address).then(|| (service, false, String::new())));
+    for (service, address) in [("web-address", "192.168.0.121"), ("db-address", "192.168.0.120")] {
+        seen.extend(has_address(first, address).then(|| (service, false, String::new())));
     }
     let data = "var/lib/postgresql/15/main";
     // looked at before and after the server: a demotion restarts it as a standby, and a host without power has no files
@@ -154,11 +160,15 @@ pub struct Browser {
 
 impl Browser {
     pub fn start(hosts: &Containers, log: PathBuf) -> io::Result<Browser> {
+        Browser::of(&hosts.lan(), (WEB_ADDRESS, 80).into(), log)
+    }
+
+    /// In this network namespace.
+    pub fn of(network: &str, server: SocketAddr, log: PathBuf) -> io::Result<Browser> {
         fs::write(&log, "")?;
         let mut command = Command::new("ip");
-        command.args(["netns", "exec", &hosts.lan()]).arg(std::env::current_exe()?);
-        let child =
-            command.args(["poll", &SocketAddr::from((WEB_ADDRESS, 80)).to_string()]).arg(&log).spawn()?;
+        command.args(["netns", "exec", network]).arg(std::env::current_exe()?);
+        let child = command.args(["poll", &server.to_string()]).arg(&log).spawn()?;
         Ok(Browser { child, log })
     }
 

@@ -78,9 +78,7 @@ pub fn play(
                 )?);
                 files.update(&player.driver, hosts)?;
                 record.truth = observer.truth().clone();
-                // it can be graded while the run goes on
-                fs::write(folder.join("record.new"), serde_json::to_vec(record)?)?;
-                fs::rename(folder.join("record.new"), folder.join("record.json"))?;
+                record.save(folder)?;
                 report(record);
                 Ok(())
             })
@@ -161,6 +159,7 @@ impl Player<'_> {
                     })
                 })?;
             }
+            Event::BreakFencing(time) => driver.break_fencing(*time)?,
             Event::Roll { with_reboot } => {
                 let reboot = if *with_reboot { "--reboot" } else { "" };
                 driver.request(Kind::Roll, None, &format!("systole roll -y --timeout 60 {reboot}"))?;
@@ -172,6 +171,7 @@ impl Player<'_> {
                         | Deed::Fence
                         | Deed::KillCorosync
                         | Deed::Split(_)
+                        | Deed::Unplug(_)
                         | Deed::Freeze(_)
                         | Deed::Fail(_)
                 );

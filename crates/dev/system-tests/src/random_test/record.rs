@@ -1,6 +1,8 @@
 //! The record of a run, and its grades. A saved record can be graded again.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::{fs, io};
 
 use grader::{Check, Grader, Grades, Kind, Span, Tolerance, Truth, Usage};
 use serde::{Deserialize, Serialize};
@@ -67,6 +69,17 @@ impl Played {
 }
 
 impl Record {
+    pub fn new(name: &str, manager: Manager) -> Record {
+        let (truth, steps, from_files) = Default::default();
+        Record { name: name.to_owned(), manager, truth, steps, from_files }
+    }
+
+    /// As `record.json`, which can be graded while the run goes on.
+    pub fn save(&self, folder: &Path) -> io::Result<()> {
+        fs::write(folder.join("record.new"), serde_json::to_vec(self)?)?;
+        fs::rename(folder.join("record.new"), folder.join("record.json"))
+    }
+
     fn grader(&self, period: Span) -> Grader<'_> {
         let restarts_disturb = self.manager == Manager::Pacemaker;
         Grader::new(

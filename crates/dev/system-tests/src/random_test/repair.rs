@@ -48,6 +48,10 @@ impl Driver<'_> {
             self.request(Kind::Change, None, "crm_resource --cleanup")?;
             self.await_idle(PATIENCE)?;
         }
+        if std::mem::take(&mut self.has_broken_fencing) {
+            self.request(Kind::Change, None, "stonith_admin --cleanup --history '*'")?;
+            self.await_idle(PATIENCE)?;
+        }
         self.close(|_| true);
         Ok(needs)
     }

@@ -25,6 +25,8 @@ pub enum Event {
     Idle,
     /// From here on in this step, a fenced host boots after this time and starts the cluster.
     BootAfter(Duration),
+    /// For this time, the fence device answers its monitor, and fences nothing.
+    BreakFencing(Duration),
     Maintenance(bool),
     Roll {
         with_reboot: bool,
@@ -46,6 +48,8 @@ pub enum Deed {
     KillSupervisor,
     KillCorosync,
     Split(Duration),
+    /// A split in which the host's interface has no carrier.
+    Unplug(Duration),
     Freeze(Duration),
     Off,
     Cycle(Duration),
@@ -114,6 +118,7 @@ fn event(words: &[&str], nodes: usize) -> Option<Event> {
         ["finish"] => Some(Event::Finish),
         ["idle"] => Some(Event::Idle),
         ["boot-after", time] => Some(Event::BootAfter(duration(time)?)),
+        ["break-fencing", time] => Some(Event::BreakFencing(duration(time)?)),
         ["maintenance", state @ ("on" | "off")] => Some(Event::Maintenance(state == "on")),
         ["roll"] | ["roll", "reboot"] => Some(Event::Roll { with_reboot: words.len() > 1 }),
         ["fail", service @ ("web" | "db")] => on(service, Deed::Fail(service.to_owned())),
@@ -121,6 +126,7 @@ fn event(words: &[&str], nodes: usize) -> Option<Event> {
         ["hang", service @ ("web" | "db")] => on(service, Deed::Hang(service.to_owned())),
         ["launch", "web", hosts] => on(hosts, Deed::Launch),
         ["split", hosts, time] => on(hosts, Deed::Split(duration(time)?)),
+        ["unplug", hosts, time] => on(hosts, Deed::Unplug(duration(time)?)),
         ["freeze", hosts, time] => on(hosts, Deed::Freeze(duration(time)?)),
         ["cycle", hosts, time] => on(hosts, Deed::Cycle(duration(time)?)),
         ["secretly", hosts, ref command @ ..] if !command.is_empty() => {
@@ -152,7 +158,7 @@ fn simple(verb: &str) -> Option<Deed> {
 }
 
 /// Such as `0.25s`, up to ten minutes.
-fn duration(word: &str) -> Option<Duration> {
+pub fn duration(word: &str) -> Option<Duration> {
     let seconds: f64 = word.strip_suffix('s')?.parse().ok()?;
     Duration::try_from_secs_f64(seconds).ok().filter(|_| seconds <= 600.0)
 }

@@ -1,6 +1,8 @@
 //! Several machines with their own systemd, on one bridge that lives in a namespace of its own: nothing leaves this
 //! machine. Machine `nodeK` is 192.168.0.1K, as in the documents. Needs root.
 
+mod clients;
+
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -73,9 +75,20 @@ impl Containers {
         format!("{}-lan", self.prefix)
     }
 
+    /// The network namespace of a machine.
+    pub fn network(&self, name: &str) -> String {
+        format!("{}-{}", self.prefix, number(name))
+    }
+
+    /// Takes the carrier from its interface, until [`Hosts::heal`].
+    pub fn unplug(&self, name: &str) -> io::Result<()> {
+        run("ip", &["-n", &self.lan(), "link", "set", &format!("p{}", number(name)), "down"])
+    }
+
     /// Its network is this machine's, and would keep the addresses of its resources.
     fn forget_addresses(&self, name: &str) -> io::Result<()> {
-        let space = format!("{}-{}", self.prefix, number(name));
+        let space = self.network(name);
+        self.reset_client_address(name)?;
         run("ip", &["-n", &space, "addr", "flush", "dev", "eth0"])?;
         run("ip", &["-n", &space, "addr", "add", &address(name), "dev", "eth0"])
     }
@@ -138,7 +151,7 @@ impl Hosts for Containers {
     }
 
     fn heal(&self, name: &str) -> io::Result<()> {
-        run("ip", &["-n", &self.lan(), "link", "set", &format!("p{}", number(name)), "master", "br0"])
+        run("ip", &["-n", &self.lan(), "link", "set", &format!("p{}", number(name)), "master", "br0", "up"])
     }
 }
 

@@ -19,12 +19,18 @@ const BOOT: Duration = Duration::from_secs(12);
 pub struct Switch {
     is_closed: AtomicBool,
     fenced: Mutex<Vec<(SystemTime, String)>>,
+    latency: Mutex<Duration>,
 }
 
 impl Switch {
     /// Ends [`Hosts::serve`].
     pub fn close(&self) {
         self.is_closed.store(true, Ordering::Relaxed);
+    }
+
+    /// From now on, a host goes off this long after the request, even if the host that asked is off by then.
+    pub fn set_latency(&self, latency: Duration) {
+        *self.latency.lock().unwrap_or_else(PoisonError::into_inner) = latency;
     }
 
     /// The hosts that were fenced since the last call, and when.
@@ -51,6 +57,8 @@ impl Switch {
                 if !folder.join(name).exists() {
                     continue;
                 }
+                let latency = *self.latency.lock().unwrap_or_else(PoisonError::into_inner);
+                sleep(latency);
                 self.note(name);
                 hosts.power_off(name)?;
                 fs::remove_file(folder.join(name))?;
