@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::{Check, Grader, Kind, Service, Span, items, text};
+use crate::{Check, Fault, Grader, Kind, Service, Span, items, text};
 
 /// The metric whose label names a service.
 const SERVICE_UP: &str = "systole_service_up{service=\"";
@@ -86,8 +86,12 @@ impl Grader<'_> {
             .faults_at(time)
             .find(|it| it.kind == Kind::HungService && self.truth.is_of_family(it, service));
         // the client needs the whole family, and a way to its host
-        let is_excused = hangs
-            .is_some_and(|it| it.service.as_ref() != Some(&service.id) || !service.sees_hangs)
+        let is_unseen = |it: &Fault| {
+            it.service.as_ref() != Some(&service.id)
+                || !service.sees_hangs
+                || window.from < it.span.from + service.hang_timeout
+        };
+        let is_excused = hangs.is_some_and(is_unseen)
             || family().any(|it| !it.down(window).is_empty())
             || self
                 .truth

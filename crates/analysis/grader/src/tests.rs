@@ -31,6 +31,7 @@ fn failover() -> Truth {
         limit: 1,
         noticed_within: Some(10_000),
         sees_hangs: false,
+        hang_timeout: 0,
         copies: vec![copy("a", 0, 10), copy("b", 20, Span::OPEN)],
         unserved: vec![span(10, 21)],
     };
@@ -214,9 +215,12 @@ fn up_is_wrong_for_a_service_that_is_down_or_runs_twice() {
 
 #[test]
 fn a_hang_counts_only_if_a_monitor_can_see_it() {
-    for (sees_hangs, expected) in [(true, &[Check::FalseUp][..]), (false, &[])] {
+    for (sees_hangs, timeout, expected) in
+        [(true, 30, &[Check::FalseUp][..]), (true, 45, &[]), (false, 0, &[])]
+    {
         let hang = |it: &mut Truth| {
             it.services[0].sees_hangs = sees_hangs;
+            it.services[0].hang_timeout = timeout * 1000;
             it.services[0].unserved.push(span(50, Span::OPEN));
             it.faults.push(Fault {
                 service: Some("web".to_owned()),

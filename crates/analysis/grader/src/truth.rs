@@ -24,6 +24,9 @@ pub struct Service {
     pub noticed_within: Option<u64>,
     /// Its monitor or check notices a hang.
     pub sees_hangs: bool,
+    /// How much later it notices a hang than a crash: the timeout of the monitor.
+    #[serde(default)]
+    pub hang_timeout: u64,
     pub copies: Vec<Copy>,
     /// When its client got no answer. That may be so although a copy runs.
     pub unserved: Vec<Span>,

@@ -20,6 +20,7 @@ impl Roles {
         match role {
             Role::Active => &self.0[..1],
             Role::Standby => &self.0[1..2],
+            Role::Third => &self.0[2..3],
             Role::Standbys => &self.0[1..],
             Role::All => &self.0,
         }

@@ -195,7 +195,8 @@ impl Player<'_, '_> {
     fn look(&mut self, follows_single_fault: bool) -> io::Result<Look> {
         for _ in 0..ROUNDS {
             let states = self.driver.states().into_iter();
-            let running = Vec::from_iter(states.filter(|it| it.1.trim() != "stopped").map(|it| it.0));
+            let mut running = Vec::from_iter(states.filter(|it| it.1.trim() != "stopped").map(|it| it.0));
+            running.retain(|it| !self.has_lost_corosync(it));
             if let Some(look) = self.driver.look(&running, follows_single_fault) {
                 let screens = self.driver.ask_all(&running, "timeout 20 systole status --brief 2>&1");
                 screens.iter().for_each(|(node, it)| self.driver.say(&format!("status on {node}:\n{it}")));
@@ -207,6 +208,12 @@ impl Player<'_, '_> {
             "{}: {SERVER} or {ADDRESS} keeps starting or stopping",
             self.played.text
         )))
+    }
+
+    /// Corosync exits if it cannot store a new membership, and the daemon cannot answer without it.
+    fn has_lost_corosync(&self, node: &str) -> bool {
+        self.driver.has_fault(node, |it| it == Kind::BrokenDisk)
+            && self.driver.ask(node, "systemctl is-active corosync").trim() != "active"
     }
 
     /// As an administrator would. Afterwards, each node must say OK.

@@ -105,6 +105,8 @@ pub enum Role {
     Active,
     /// The first of the others.
     Standby,
+    /// The second of the others, on three nodes.
+    Third,
     Standbys,
     All,
 }
@@ -191,6 +193,7 @@ fn role(word: &str) -> Option<Role> {
     Some(match word {
         "active" => Role::Active,
         "standby" => Role::Standby,
+        "third" => Role::Third,
         "standbys" => Role::Standbys,
         "all" => Role::All,
         _ => return None,

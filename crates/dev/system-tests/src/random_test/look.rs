@@ -62,8 +62,9 @@ impl Driver<'_> {
         failures.any(|fault| {
             let service = fault.service.as_deref().and_then(|id| truth.service(id));
             service.is_some_and(|it| {
+                let timeout = if fault.kind == Kind::HungService { it.hang_timeout } else { 0 };
                 it.copies.iter().all(|copy| copy.span.from < fault.span.from)
-                    && now() < fault.span.from + it.noticed_within.unwrap_or(0) + 4000
+                    && now() < fault.span.from + it.noticed_within.unwrap_or(0) + timeout + 4000
             })
         })
     }

@@ -43,6 +43,7 @@ impl Observer {
             limit: 1,
             noticed_within: Some(seconds * 1000),
             sees_hangs: id == "db",
+            hang_timeout: if id == "db" { 30_000 } else { 0 },
             ..Service::default()
         };
         Observer::of(nodes, SERVICES.map(service).into())
