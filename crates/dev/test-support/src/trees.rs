@@ -31,6 +31,7 @@ const STORE: &str = "pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs
 pacemaker-remote
 sbd bzip2 ufw
 corosync-qdevice corosync-qnetd
+keepalived iputils-ping
 ";
 
 /// More for machines with Pacemaker: its clients.
