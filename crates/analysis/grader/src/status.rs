@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::{Check, Grader, Kind, Service, Span, items, text};
+use crate::{Check, Fault, Grader, Kind, Service, Span, items, text};
 
 /// The metric whose label names a service.
 const SERVICE_UP: &str = "systole_service_up{service=\"";
@@ -47,7 +47,8 @@ impl Grader<'_> {
     pub fn failover(&mut self, node: &str, before: &Value, time: u64) {
         for said in items(&before["services"]).iter().filter(|it| it["failover"]["state"] == "ready") {
             let Some(service) = self.truth.service(text(&said["id"])) else { continue };
-            let fault = service.hosts_at(time).is_empty().then(|| {
+            let is_served = service.hosts_at(time).iter().any(|host| self.truth.has_clients(host, time));
+            let fault = (!is_served).then(|| {
                 format!("status on {node} said that {} can fail over, and one fault left it down", service.id)
             });
             self.grades.judge(Check::FalseFailover, fault);
@@ -85,8 +86,12 @@ impl Grader<'_> {
             .faults_at(time)
             .find(|it| it.kind == Kind::HungService && self.truth.is_of_family(it, service));
         // the client needs the whole family, and a way to its host
-        let is_excused = hangs
-            .is_some_and(|it| it.service.as_ref() != Some(&service.id) || !service.sees_hangs)
+        let is_unseen = |it: &Fault| {
+            it.service.as_ref() != Some(&service.id)
+                || !service.sees_hangs
+                || window.from < it.span.from + service.hang_timeout
+        };
+        let is_excused = hangs.is_some_and(is_unseen)
             || family().any(|it| !it.down(window).is_empty())
             || self
                 .truth
