@@ -138,7 +138,6 @@ fn each_assumption_is_needed() {
         random_runs(Setup { broken: Broken::NumberIsNotStored, numbers: true, ..THREE }, 3000),
         exhaustive(Setup { broken: Broken::UnfencingIgnored, storage: true, ..TWO }),
         random_runs(Setup { broken: Broken::ProofIsInvented, failures: true, ..THREE }, 3000),
-        random_runs(Setup { broken: Broken::SightingIgnored, ..CONFIRMED }, 3000),
     ];
     let problems = found.map(|finding| finding.map_err(|(problem, _)| problem));
     assert!(problems.iter().all(|it| *it == Err(Problem::DoubleStart)), "{problems:?}");

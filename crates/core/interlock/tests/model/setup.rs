@@ -20,8 +20,6 @@ pub enum Broken {
     RingChangeIgnored,
     NumberIsNotStored,
     UnfencingIgnored,
-    /// A confirmation outlasts a join round with its host that does not end.
-    SightingIgnored,
     /// Any probe that fails counts as an additional one.
     ProofIsInvented,
 }

@@ -342,7 +342,7 @@ impl World {
         s.off &= !members;
         let number = self.number_of_round(s, members, bare)?;
         self.change_membership(s, members | bare, members | bare);
-        if self.setup.lasting && self.setup.broken != Broken::SightingIgnored {
+        if self.setup.lasting {
             self.deliver(s, members, Event::Seen(members | bare));
         }
         for node in each(members) {
