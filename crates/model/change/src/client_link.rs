@@ -6,7 +6,8 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use cib::client_link::{GATEWAY_PREFIX, LINK_PREFIX};
+pub use cib::client_link::GATEWAY_PREFIX;
+use cib::client_link::LINK_PREFIX;
 
 use crate::{Configuration, Refusal, Review, constraints, properties};
 

@@ -1,9 +1,8 @@
 //! A systemd unit with the recommended settings, for `systole service add` and the console.
 
 use change::Change;
-use change::client_link::Follows;
+use change::client_link::{Follows, GATEWAY_PREFIX};
 use change::unit_settings::{CHECK, GUARD};
-use cib::client_link::GATEWAY_PREFIX;
 
 use crate::parts::{ID, IP, NETMASK, address, optional, pairs, primitive, required};
 use crate::{Answers, Category, Kind, Wizard};
