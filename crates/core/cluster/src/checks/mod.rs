@@ -36,6 +36,7 @@ pub(crate) struct Checks {
     key: Option<String>,
     orders: Vec<Order>,
     copies: Vec<SecondCopy>,
+    #[serde(default)]
     cleanups: Vec<Cleanup>,
     /// The resources with too many copies in the DC's last plan.
     doubled: BTreeSet<String>,
