@@ -160,8 +160,13 @@ fn who_may_make_which_request() {
 fn without_access_control_members_may_do_more() {
     for (number, (request, _)) in requests().into_iter().enumerate() {
         let mut world = configured(9100 + number as u64, &configuration(false));
-        let is_roots =
-            matches!(request, Request::FailResource { .. } | Request::Register(_) | Request::Shutdown { .. });
+        let is_roots = matches!(
+            request,
+            Request::FailResource { .. }
+                | Request::Register(_)
+                | Request::Shutdown { .. }
+                | Request::Checks(cluster::checks::CheckRequest::Validate(_))
+        );
         let reply = ask(&mut world, "none", &request);
         assert_eq!(is_denied(&reply), is_roots, "{request:?}: {reply:?}");
     }
