@@ -9,7 +9,7 @@ use crate::{circles, layers};
 
 /// Crates that decide: no IO, no clock, no randomness, no async. Clippy forbids the effects; these are the dependencies that
 /// each may have. `scheduler` sees typed values, so it has no `xml`.
-const PURE: [(&str, &[&str]); 16] = [
+const PURE: [(&str, &[&str]); 18] = [
     ("random", &[]),
     ("grader", &["serde", "serde_json"]),
     ("api", &["serde", "serde_json", "utoipa"]),
@@ -18,6 +18,8 @@ const PURE: [(&str, &[&str]); 16] = [
     ("transition", &[]),
     ("interlock", &["serde"]),
     ("quorum", &["serde"]),
+    ("postgresql-rule", &[]),
+    ("postgresql-types", &["serde"]),
     (
         "scheduler",
         &["cib", "transition", "smallvec", "fixedbitset", "rustc-hash", "indexmap", "regex-lite", "md-5"],
@@ -45,6 +47,8 @@ const PURE: [(&str, &[&str]); 16] = [
             "api",
             "change",
             "quorum",
+            "postgresql-rule",
+            "postgresql-types",
             "xml",
             "cib",
             "scheduler",

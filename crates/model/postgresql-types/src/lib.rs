@@ -1,0 +1,35 @@
+//! What the PostgreSQL agent shares with `systole database` and the status: its parameters, its reports, and the jobs that it does on a host.
+
+mod database;
+pub mod jobs;
+mod report;
+
+pub use database::{Database, Layout, Member};
+pub use report::{Commits, Problem, Report, State};
+
+/// The agent's provider and type, in the class `ocf`.
+pub const PROVIDER: &str = "systole";
+pub const TYPE: &str = "postgresql";
+
+/// The agent's package, and its command.
+pub const PACKAGE: &str = "systole-postgresql";
+
+/// How the exit reason of a promotion begins that the agent has refused, to keep all commits.
+pub const REFUSED: &str = "promotion refused: ";
+
+/// The promotion scores of the primary, and of a standby that can be promoted.
+pub const PRIMARY_SCORE: i32 = 1000;
+pub const STANDBY_SCORE: i32 = 100;
+
+/// The node attribute with the [`Report`] of a resource.
+pub fn attribute(resource: &str) -> String {
+    format!("postgresql-{resource}")
+}
+
+/// A size for people.
+pub fn size(bytes: u64) -> String {
+    match bytes >> 20 {
+        mebibytes @ ..1024 => format!("{mebibytes} MiB"),
+        mebibytes => format!("{:.1} GiB", mebibytes as f64 / 1024.0),
+    }
+}

@@ -1,0 +1,226 @@
+//! What the agent publishes about its copy, as the value of a node attribute: words, and then the text of a problem.
+//!
+//! ```text
+//! streaming votes lag=64
+//! waiting votes problem=no-majority: 1 more of node1, node3 must answer
+//! ```
+//!
+//! A reader skips the words that it does not know.
+
+use std::fmt;
+
+/// The longest text of a problem, in characters.
+const MAX_TEXT: usize = 400;
+
+/// An enum with a name for each variant.
+macro_rules! named {
+    ($(#[$about:meta])* $kind:ident { $($(#[$doc:meta])* $variant:ident = $name:literal,)* }) => {
+        $(#[$about])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum $kind { $($(#[$doc])* $variant,)* }
+
+        impl $kind {
+            pub const ALL: &[$kind] = &[$($kind::$variant),*];
+
+            pub fn name(self) -> &'static str {
+                match self { $($kind::$variant => $name,)* }
+            }
+
+            fn parse(name: &str) -> Option<$kind> {
+                $kind::ALL.iter().copied().find(|it| it.name() == name)
+            }
+        }
+    };
+}
+
+named! {
+    State {
+        Stopped = "stopped",
+        /// The server has not accepted a connection since its start.
+        Recovering = "recovering",
+        /// A standby that has no primary, or cannot follow it.
+        Waiting = "waiting",
+        CatchingUp = "catching-up",
+        Streaming = "streaming",
+        Rewinding = "rewinding",
+        Copying = "copying",
+        /// It has no data with which a server would start.
+        Unusable = "unusable",
+        Primary = "primary",
+    }
+}
+
+named! {
+    /// What happens to a commit on the primary.
+    Commits {
+        Replicated = "replicated",
+        OneCopy = "one-copy",
+        Blocked = "blocked",
+    }
+}
+
+named! {
+    Problem {
+        NoMajority = "no-majority",
+        /// Another member can be promoted instead.
+        Behind = "behind",
+        OtherPrimary = "other-primary",
+        OtherMembers = "other-members",
+        PromotionFailed = "promotion-failed",
+        /// Somebody else has created, promoted or restored the data.
+        Foreign = "foreign",
+        /// The host has no copy of this database.
+        Missing = "missing",
+        LowSpace = "low-space",
+        /// The server refuses the agent's login.
+        LockedOut = "locked-out",
+        /// The agent tries again.
+        RepairFailed = "repair-failed",
+        /// The agent does not.
+        RepairStopped = "repair-stopped",
+        ArchiveGap = "archive-gap",
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Report {
+    pub state: State,
+    /// Its server would answer a vote.
+    pub votes: bool,
+    /// A member of a pair that may be promoted without the other.
+    pub stands_alone: bool,
+    pub commits: Option<Commits>,
+    /// How far its replay is behind the primary, in MiB, rounded down to a power of two. Less than 16 is 0.
+    pub lag: u64,
+    /// Of a copy, in percent.
+    pub progress: Option<u8>,
+    pub problem: Option<(Problem, String)>,
+}
+
+impl State {
+    /// Whether the server has ended since it last streamed.
+    pub fn has_restarted(self) -> bool {
+        matches!(
+            self,
+            State::Stopped | State::Recovering | State::Rewinding | State::Copying | State::Unusable
+        )
+    }
+}
+
+impl Problem {
+    /// What an administrator can do about it on this node.
+    pub fn remedy(self, node: &str) -> String {
+        let rebuild =
+            format!("'systole database rebuild {node}' sets its data aside, and copies the primary's");
+        match self {
+            Problem::NoMajority => format!(
+                "bring the missing members back. If they are gone for good: systole database remove --keep {node} --accept-loss"
+            ),
+            Problem::Behind => "allow the promotion of the member that is ahead".to_owned(),
+            Problem::OtherPrimary => "stop the server that was promoted by hand".to_owned(),
+            Problem::OtherMembers => "restore the parameter 'members' of the resource".to_owned(),
+            Problem::PromotionFailed | Problem::RepairFailed => {
+                format!("see the server's log on {node}; the agent tries again")
+            }
+            Problem::Foreign => format!("save what you need from it; then {rebuild}"),
+            Problem::Missing => format!(
+                "mount the file system and run 'pcs resource cleanup', or run 'systole database rebuild {node}' if the host was reinstalled"
+            ),
+            Problem::LowSpace => format!("free space on {node}"),
+            Problem::LockedOut => {
+                format!("restore the role 'systole', and its lines in pg_hba.conf on {node}")
+            }
+            Problem::RepairStopped => format!("fix that; then {rebuild}"),
+            Problem::ArchiveGap => "take a new base backup".to_owned(),
+        }
+    }
+}
+
+impl Report {
+    pub fn new(state: State) -> Report {
+        let votes = matches!(state, State::Waiting | State::CatchingUp | State::Streaming | State::Primary);
+        Report { state, votes, stands_alone: false, commits: None, lag: 0, progress: None, problem: None }
+    }
+
+    pub fn with_problem(self, problem: Problem, text: impl fmt::Display) -> Report {
+        let text = text.to_string();
+        let words = Vec::from_iter(
+            text.split(|it: char| it.is_whitespace() || it.is_control()).filter(|it| !it.is_empty()),
+        );
+        Report { problem: Some((problem, words.join(" ").chars().take(MAX_TEXT).collect())), ..self }
+    }
+
+    /// Each change of a report makes the scheduler run, so small lags are left out.
+    pub fn with_lag(self, bytes: u64) -> Report {
+        Report { lag: (bytes >> 20).checked_ilog2().filter(|it| *it >= 4).map_or(0, |it| 1 << it), ..self }
+    }
+
+    pub fn parse(value: &str) -> Option<Report> {
+        let (words, text) = value.split_once(':').unwrap_or((value, ""));
+        let mut words = words.split_whitespace();
+        let mut report = Report { votes: false, ..Report::new(State::parse(words.next()?)?) };
+        for word in words {
+            match word.split_once('=').unwrap_or((word, "")) {
+                ("votes", _) => report.votes = true,
+                ("stands-alone", _) => report.stands_alone = true,
+                ("commits", name) => report.commits = Commits::parse(name),
+                ("lag", number) => report.lag = number.parse().unwrap_or(0),
+                ("progress", number) => report.progress = number.parse().ok(),
+                ("problem", name) => {
+                    report = report.with_problem(Problem::parse(name).unwrap_or(Problem::RepairFailed), text)
+                }
+                _ => {}
+            }
+        }
+        Some(report)
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let words = [
+            Some(self.state.name().to_owned()),
+            self.votes.then(|| "votes".to_owned()),
+            self.stands_alone.then(|| "stands-alone".to_owned()),
+            self.commits.map(|it| format!("commits={}", it.name())),
+            (self.lag > 0).then(|| format!("lag={}", self.lag)),
+            self.progress.map(|it| format!("progress={it}")),
+            self.problem.as_ref().map(|(problem, text)| format!("problem={}: {text}", problem.name())),
+        ];
+        f.write_str(&Vec::from_iter(words.into_iter().flatten()).join(" "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_report_is_read_back_and_every_cut_of_it_is_harmless() {
+        for (number, state) in State::ALL.iter().enumerate() {
+            for problem in Problem::ALL {
+                let report = Report {
+                    stands_alone: number % 2 == 0,
+                    commits: Commits::ALL.get(number % 4).copied(),
+                    progress: (number % 3 == 0).then_some(40),
+                    ..Report::new(*state)
+                        .with_lag(1 << (18 + number))
+                        .with_problem(*problem, "für: a=b\n\u{1b} c ")
+                };
+                let text = report.to_string();
+                assert!(text.ends_with(": für: a=b c"), "{text}");
+                assert_eq!(Report::parse(&text), Some(report));
+                let cuts = text.char_indices().filter_map(|(at, _)| Report::parse(&text[..at]));
+                assert!(cuts.into_iter().all(|it| it.state == *state));
+            }
+        }
+    }
+
+    #[test]
+    fn the_lag_is_coarse_and_later_words_are_skipped() {
+        let lag = |mebibytes: u64| Report::new(State::Streaming).with_lag(mebibytes << 20).lag;
+        assert_eq!([0, 15, 16, 100].map(lag), [0, 0, 16, 64]);
+        assert_eq!(Report::parse("streaming new=1 votes"), Some(Report::new(State::Streaming)));
+        assert_eq!(Report::parse("dancing"), None);
+    }
+}
