@@ -1,0 +1,123 @@
+//! The history files in `pg_wal`. PostgreSQL finds the newest timeline by trying each next number, so none may be missing below
+//! the server's own timeline, and none may be there above it.
+
+use std::fs;
+use std::io;
+use std::path::PathBuf;
+
+use postgresql_rule::{History, print_lsn};
+
+use crate::instance::Instance;
+use crate::notes::{self, names_in};
+use crate::process::{self, seconds};
+
+pub fn history_name(timeline: u32) -> String {
+    format!("{timeline:08X}.history")
+}
+
+/// `number` counts segments from the beginning of the WAL.
+pub fn segment_name(timeline: u32, number: u64, size: u64) -> String {
+    let per_id = (1 << 32) / size;
+    format!("{timeline:08X}{:08X}{:08X}", number / per_id, number % per_id)
+}
+
+/// The timeline and the number.
+pub fn parse_segment(name: &str, size: u64) -> Option<(u32, u64)> {
+    let part = |at: usize| u32::from_str_radix(name.get(at..at + 8).filter(|_| name.len() == 24)?, 16).ok();
+    Some((part(0)?, u64::from(part(8)?) * ((1 << 32) / size) + u64::from(part(16)?)))
+}
+
+impl Instance {
+    fn history_path(&self, timeline: u32) -> PathBuf {
+        self.data("pg_wal").join(history_name(timeline))
+    }
+
+    fn history_text(&self, timeline: u32) -> String {
+        fs::read(self.history_path(timeline))
+            .map(|it| String::from_utf8_lossy(&it).into_owned())
+            .unwrap_or_default()
+    }
+
+    pub fn history(&self, timeline: u32) -> History {
+        History::parse(timeline, &self.history_text(timeline))
+    }
+
+    /// Highest first.
+    fn numbers_above(&self, timeline: u32) -> io::Result<Vec<u32>> {
+        let names = names_in(&self.data("pg_wal"))?;
+        let numbers =
+            names.iter().filter_map(|it| u32::from_str_radix(it.strip_suffix(".history")?, 16).ok());
+        let mut numbers = Vec::from_iter(numbers.filter(|it| *it > timeline));
+        numbers.sort_by(|one, other| other.cmp(one));
+        Ok(numbers)
+    }
+
+    /// The timeline that a server on `own` has heard of, and is trying to reach.
+    pub fn target_above(&self, own: u32) -> io::Result<Option<u32>> {
+        Ok(self.numbers_above(own)?.into_iter().find(|it| !self.history(*it).ends.is_empty()))
+    }
+
+    /// The newest timeline of which this copy has WAL.
+    pub fn stored_timeline(&self) -> io::Result<u32> {
+        let control = self.control()?;
+        let known = control.checkpoint_timeline.max(control.consistent.timeline);
+        for timeline in self.numbers_above(known)? {
+            let (history, size) = (self.history(timeline), control.segment_size);
+            let first = self.data("pg_wal").join(segment_name(timeline, history.begin() / size, size));
+            if history.ends.is_empty() || !first.exists() {
+                continue;
+            }
+            // an error must not pass for an empty timeline
+            fs::File::open(&first).map_err(notes::named(&first))?;
+            let mut dump = self.program("pg_waldump");
+            dump.args(["-q", "-n1", "-t", &timeline.to_string(), "-s", &print_lsn(history.begin()), "-p"])
+                .arg(self.data("pg_wal"));
+            match process::output(&mut dump, seconds(60))?.status.code() {
+                Some(0) => return Ok(timeline),
+                Some(1) => {}
+                code => return Err(io::Error::other(format!("pg_waldump has failed ({code:?})"))),
+            }
+        }
+        Ok(known)
+    }
+
+    /// For a stopped server. A history file without its WAL would hide the end of the timeline before it.
+    pub fn tidy_histories(&self) -> io::Result<()> {
+        let own = self.stored_timeline()?;
+        for timeline in self.numbers_above(own)? {
+            notes::remove(&self.history_path(timeline))?;
+            notes::remove(&self.data("pg_wal/archive_status").join(history_name(timeline) + ".ready"))?;
+            notes::remove(&self.data("pg_wal/archive_status").join(history_name(timeline) + ".done"))?;
+        }
+        self.fill_histories(own, own)
+    }
+
+    /// Creates the missing files below `next`, which then is the number that a promotion takes. A base backup has only the newest
+    /// file, and standbys ask for all. The files of skipped numbers are empty.
+    pub fn fill_histories(&self, own: u32, next: u32) -> io::Result<()> {
+        let text = self.history_text(own);
+        for timeline in (2..next).filter(|it| *it != own) {
+            let (path, content) = (self.history_path(timeline), History::earlier_file(&text, timeline));
+            if fs::metadata(&path).map_or(true, |it| it.len() == 0 && !content.is_empty()) {
+                notes::write(&path, content.as_bytes(), true)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn segments_are_named_as_postgresql_does() {
+        assert_eq!(segment_name(26, 0x1FF, 16 << 20), "0000001A00000001000000FF");
+        assert_eq!(segment_name(1, 65, 64 << 20), "000000010000000100000001");
+        assert_eq!(parse_segment("0000001A00000001000000FF", 16 << 20), Some((26, 0x1FF)));
+        for other in ["", "00000002.history", "0000001A00000001000000FF.partial", "0000001A0000000ü00000FF"]
+        {
+            assert_eq!(parse_segment(other, 16 << 20), None);
+        }
+    }
+}

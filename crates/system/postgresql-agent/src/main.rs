@@ -1,0 +1,62 @@
+//! `ocf:systole:postgresql`: a promotable OCF agent for PostgreSQL that loses no acknowledged commit, and repairs its copies
+//! (`docs/internals/postgresql.md`). It runs under Systole and under Pacemaker, and calls only their `attrd_updater` and `crm_mon`.
+//!
+//! The decisions are those of the crate `postgresql-rule`. The actions are short; a [`job`] does all that is slow. [`setup`] is the
+//! part of `systole database` that runs on each host.
+
+mod actions;
+mod archive;
+mod cluster;
+mod data;
+mod histories;
+mod instance;
+mod job;
+mod monitor;
+mod notes;
+mod process;
+mod promote;
+mod psql;
+mod query;
+mod server;
+mod settings;
+mod setup;
+mod unit;
+mod vote;
+
+use std::process::ExitCode;
+
+const USAGE: &str = "Usage: systole-postgresql retire DATADIR
+
+Ends the membership of the copy in DATADIR, so that it is never started or promoted again. Its data stays.
+Otherwise this program is the OCF agent ocf:systole:postgresql, which 'systole database add' sets up.";
+
+fn main() -> ExitCode {
+    process::restrict_new_files();
+    let words = Vec::from_iter(std::env::args_os().skip(1).map(|it| it.to_string_lossy().into_owned()));
+    let outcome = match Vec::from_iter(words.iter().map(String::as_str))[..] {
+        ["meta-data"] => Ok(include_str!("metadata.xml").trim_end().to_owned()),
+        ["--help" | "-h" | "help" | "usage"] => Ok(USAGE.to_owned()),
+        ["--version"] => Ok(format!("systole-postgresql {}", env!("CARGO_PKG_VERSION"))),
+        ["job"] => job::run().map(|()| String::new()),
+        ["host"] => setup::serve(),
+        ["retire", datadir] => setup::retire_by_hand(datadir.as_ref()),
+        [action] if action != "retire" => {
+            let code = actions::run(action);
+            psql::end_all();
+            return ExitCode::from(code);
+        }
+        _ => {
+            eprintln!("{USAGE}");
+            return ExitCode::from(actions::BAD_ARGUMENTS);
+        }
+    };
+    psql::end_all();
+    match outcome {
+        Ok(text) => println!("{text}"),
+        Err(error) => {
+            eprintln!("{error}");
+            return ExitCode::FAILURE;
+        }
+    }
+    ExitCode::SUCCESS
+}

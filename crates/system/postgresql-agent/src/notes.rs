@@ -1,0 +1,171 @@
+//! The small files in which the agent keeps its state.
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::marker::PhantomData;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Beside the data directory, so that no backup or repair carries them. Later releases read them too.
+#[derive(Clone, Copy)]
+pub enum Durable {
+    /// The database and the member to which the data belongs.
+    Member,
+    Password,
+    /// The packaged unit still runs the server.
+    Original,
+    /// The agent has removed `standby.signal` for a moment.
+    Signal,
+    /// A rewind has begun.
+    Broken,
+    /// The data comes from a repair, and has not streamed yet.
+    Unproven,
+    /// The new copy is complete.
+    Swap,
+    /// The last WAL segment that is known to be archived.
+    Archived,
+}
+
+/// In `/run`.
+#[derive(Clone, Copy)]
+pub enum Volatile {
+    Role,
+    /// The monitor has had no answer, so a stop does not wait for a clean shutdown.
+    Hung,
+    /// Each monitor writes it. The job ends when they stop.
+    Monitored,
+    /// The attributes as they were last published.
+    Score,
+    Report,
+    /// The LSN at which all commits waited for standbys.
+    Synchronous,
+    /// The node has rejoined the cluster, which may have shown it as stopped.
+    NoHeir,
+    /// How many promotions have failed in a row, and why the last one did.
+    Failed,
+    /// The same for repairs.
+    Repairs,
+    ArchiveGap,
+}
+
+pub trait Note: Copy {
+    const IS_SYNCED: bool;
+    fn file(self) -> &'static str;
+}
+
+impl Note for Durable {
+    const IS_SYNCED: bool = true;
+
+    fn file(self) -> &'static str {
+        match self {
+            Durable::Member => "member.json",
+            Durable::Password => "pgpass",
+            Durable::Original => "original",
+            Durable::Signal => "signal",
+            Durable::Broken => "broken",
+            Durable::Unproven => "unproven",
+            Durable::Swap => "swap",
+            Durable::Archived => "archived",
+        }
+    }
+}
+
+impl Note for Volatile {
+    const IS_SYNCED: bool = false;
+
+    fn file(self) -> &'static str {
+        match self {
+            Volatile::Role => "role",
+            Volatile::Hung => "hung",
+            Volatile::Monitored => "monitored",
+            Volatile::Score => "score",
+            Volatile::Report => "report",
+            Volatile::Synchronous => "synchronous",
+            Volatile::NoHeir => "no-heir",
+            Volatile::Failed => "failed",
+            Volatile::Repairs => "repairs",
+            Volatile::ArchiveGap => "archive-gap",
+        }
+    }
+}
+
+#[derive(Clone)]
+pub struct Notes<N> {
+    pub directory: PathBuf,
+    kind: PhantomData<N>,
+}
+
+impl<N: Note> Notes<N> {
+    pub fn new(directory: PathBuf) -> Notes<N> {
+        Notes { directory, kind: PhantomData }
+    }
+
+    pub fn path(&self, note: N) -> PathBuf {
+        self.directory.join(note.file())
+    }
+
+    pub fn get(&self, note: N) -> Option<String> {
+        fs::read_to_string(self.path(note)).ok()
+    }
+
+    pub fn has(&self, note: N) -> bool {
+        self.path(note).exists()
+    }
+
+    pub fn age(&self, note: N) -> Option<Duration> {
+        Some(fs::metadata(self.path(note)).ok()?.modified().ok()?.elapsed().unwrap_or_default())
+    }
+
+    pub fn set(&self, note: N, text: &str) -> io::Result<()> {
+        write(&self.path(note), text.as_bytes(), N::IS_SYNCED)
+    }
+
+    pub fn clear(&self, note: N) -> io::Result<()> {
+        let path = self.path(note);
+        if remove(&path)? && N::IS_SYNCED { sync_parent(&path) } else { Ok(()) }
+    }
+}
+
+pub fn named(path: &Path) -> impl Fn(io::Error) -> io::Error {
+    move |error| io::Error::new(error.kind(), format!("{}: {error}", path.display()))
+}
+
+/// A reader sees the old or the new content. An existing file keeps its mode.
+pub fn write(path: &Path, content: &[u8], is_synced: bool) -> io::Result<()> {
+    let temporary =
+        path.with_file_name(format!(".systole-{}-{:?}", std::process::id(), std::thread::current().id()));
+    let attempt = || {
+        let mut file = File::create(&temporary)?;
+        fs::metadata(path).map_or(Ok(()), |old| file.set_permissions(old.permissions()))?;
+        file.write_all(content)?;
+        if is_synced {
+            file.sync_all()?;
+        }
+        fs::rename(&temporary, path)?;
+        if is_synced { sync_parent(path) } else { Ok(()) }
+    };
+    attempt().inspect_err(|_| drop(fs::remove_file(&temporary))).map_err(named(path))
+}
+
+pub fn sync_parent(path: &Path) -> io::Result<()> {
+    File::open(path.parent().unwrap_or(path))?.sync_all()
+}
+
+/// Whether the file was there.
+pub fn remove(path: &Path) -> io::Result<bool> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
+        removed => removed.map(|()| true).map_err(named(path)),
+    }
+}
+
+/// None if the directory is missing.
+pub fn names_in(directory: &Path) -> io::Result<Vec<String>> {
+    match fs::read_dir(directory) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+        entries => entries
+            .map_err(named(directory))?
+            .map(|it| Ok(it?.file_name().to_string_lossy().into_owned()))
+            .collect(),
+    }
+}
