@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
+/// The PostgreSQL agent. It is built with the program, and packaged from the same folder.
+pub const AGENT: &str = "systole-postgresql";
+
 /// Cargo's profile for this process; `release` unless it is set.
 static PROFILE: OnceLock<&str> = OnceLock::new();
 
@@ -23,8 +26,13 @@ pub fn built_with(root: &Path, profile: &str) -> Result<PathBuf, String> {
     match given() {
         Some(given) if given.is_file() => Ok(given),
         Some(given) => Err(format!("SYSTOLE_TEST_BINARY: {} is not a file", given.display())),
-        None if profile == "dev" => Ok(build_as_for_tests(root, &["--bin", "systole"])?.join("systole")),
-        None => Ok(build(root, profile, &["--package", "systole"])?.join("systole")),
+        None if profile == "dev" => {
+            Ok(build_as_for_tests(root, &["--bin", "systole", "--bin", AGENT])?.join("systole"))
+        }
+        None => {
+            Ok(build(root, profile, &["--package", "systole", "--package", "postgresql-agent"])?
+                .join("systole"))
+        }
     }
 }
 

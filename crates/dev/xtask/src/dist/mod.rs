@@ -17,7 +17,7 @@ use tree::{Package, Tree};
 use crate::tools::is_installed;
 
 /// What a package needs and replaces (rules 6.13.2, 6.13.4 and 6.13.5).
-const PACKAGES: [Package; 7] = [
+const PACKAGES: [Package; 8] = [
     Package {
         name: "systole",
         stands_in_for: None,
@@ -50,6 +50,14 @@ const PACKAGES: [Package; 7] = [
             Conflicts: pcs (<< 1:0), pcs-snmp\nReplaces: pcs (<< 1:0)\n",
         scripts: Some("packaging/debian/pcs"),
         fill: Tree::pcs,
+    },
+    Package {
+        name: "systole-postgresql",
+        stands_in_for: None,
+        summary: "resource agent for replicated PostgreSQL under Systole or Pacemaker",
+        control: "Depends: libc6 (>= @LIBC@)\nRecommends: resource-agents\nSuggests: postgresql (>= 15)\n",
+        scripts: None,
+        fill: Tree::postgresql,
     },
     stand_in("pacemaker", "2.1.5", NEEDS_SYSTOLE),
     stand_in("pacemaker-cli-utils", "2.1.5", NEEDS_SYSTOLE),

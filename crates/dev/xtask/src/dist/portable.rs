@@ -99,16 +99,23 @@ impl Toolchain {
 
     /// Builds the program with this profile.
     pub fn build(&self, profile: &str) -> Result<PathBuf, String> {
-        succeed(&mut self.cargo(&["build", "--package=systole", "--profile", profile]))?;
+        succeed(&mut self.cargo(&[
+            "build",
+            "--package=systole",
+            "--package=postgresql-agent",
+            "--profile",
+            profile,
+        ]))?;
         let built =
             self.output().join(self.arch.triple()).join(if profile == "dev" { "debug" } else { profile });
         // conda's gcc makes programs look for libraries in its own folder
+        self.patched(&built.join(test_support::program::AGENT), "portable", &["--remove-rpath"])?;
         self.patched(&built.join("systole"), "portable", &["--remove-rpath"])
     }
 
     /// A copy in a subfolder, changed by `patchelf`.
     fn patched(&self, program: &Path, folder: &str, options: &[&str]) -> Result<PathBuf, String> {
-        let copy = program.with_file_name(folder).join("systole");
+        let copy = program.with_file_name(folder).join(program.file_name().unwrap_or_default());
         succeed(Command::new("install").arg("-D").arg(program).arg(&copy))?;
         succeed(Command::new(self.tool("patchelf")).args(options).arg(&copy))?;
         Ok(copy)

@@ -17,6 +17,8 @@ pub fn name(package: &Package) -> Option<&'static str> {
 pub fn build(package: &Package, name: &str, tree: &Tree, folder: &Path) -> Result<PathBuf, String> {
     let body = match package.stands_in_for {
         Some(_) => tree.read("packaging/rpm/stand-in.spec")?,
+        // it has no unit, and so none of the common scripts
+        None if package.scripts.is_none() => tree.read(&format!("packaging/rpm/{name}.spec"))?,
         None => tree.read(&format!("packaging/rpm/{name}.spec"))? + &tree.read("packaging/rpm/common.inc")?,
     };
     let work = tempfile::tempdir().map_err(|error| error.to_string())?;

@@ -4,6 +4,8 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
+use test_support::program::AGENT;
+
 use super::binary::Binary;
 use super::{notices, run_program};
 
@@ -162,6 +164,10 @@ impl Tree {
         for name in DOCUMENTS {
             self.copy_all(&self.root.join(name), &format!("{folder}/{name}"))?;
         }
+        self.notices(folder)
+    }
+
+    fn notices(&self, folder: &str) -> Result<(), String> {
         self.write(&format!("{folder}/THIRD-PARTY-NOTICES"), &notices::collect(&self.root)?, 0o644)?;
         match notices::standard_library() {
             Some(file) => self.copy(&file, &format!("{folder}/THIRD-PARTY-NOTICES-rust.html"), 0o644)?,
@@ -280,6 +286,13 @@ impl Tree {
         let plugin = "usr/lib/python3/dist-packages/sos/report/plugins/systole_pcs.py";
         self.write(plugin, &self.read("packaging/monitoring/sos_plugin.py")?, 0o644)?;
         self.manual(&["pcs".to_owned()])
+    }
+
+    /// The PostgreSQL agent. It stays installed on the way back to Pacemaker.
+    pub fn postgresql(&self) -> Result<(), String> {
+        self.copy(&self.binary.path.with_file_name(AGENT), &format!("{SBIN}/{AGENT}"), 0o755)?;
+        self.link(&format!("../../../../sbin/{AGENT}"), "usr/lib/ocf/resource.d/systole/postgresql")?;
+        self.notices(&format!("usr/share/doc/{AGENT}"))
     }
 
     pub fn empty(&self) -> Result<(), String> {
