@@ -25,23 +25,31 @@ pub(super) struct MainProcesses {
     list: PathBuf,
     /// As in [`Details::origin`].
     origin: (String, String),
-    /// Those that were watched at the last event.
+    /// Those that were watched at the last event. Each monitor is followed by a search until they have a successor.
     former: Vec<Details>,
+    has_looked: bool,
 }
 
 impl MainProcesses {
     pub fn new(monitor: &Run, list: &Path) -> MainProcesses {
         let node = monitor.parameters.get("CRM_meta_on_node").cloned().unwrap_or_default();
-        MainProcesses { list: list.to_owned(), origin: (monitor.resource.clone(), node), former: Vec::new() }
+        MainProcesses {
+            list: list.to_owned(),
+            origin: (monitor.resource.clone(), node),
+            former: Vec::new(),
+            has_looked: false,
+        }
     }
 
     /// `None` if there are none.
     pub async fn next_exit(&mut self, scanner: &Scanner, announce: impl Fn(String)) -> Option<Event> {
-        if !self.former.is_empty() || read_list(&self.list).is_none() {
+        // an agent may start its service in the background, after the operation has ended
+        let is_first = !std::mem::replace(&mut self.has_looked, true);
+        if !self.former.is_empty() || read_list(&self.list).is_none_or(|it| it.is_empty() && is_first) {
             update_list(&self.list, self.search(scanner).await).ok()?;
-            self.former.clear();
         }
         let listed = read_list(&self.list).filter(|it| !it.is_empty())?;
+        self.former.clear();
         let read = |it: Process| it.current().unwrap_or(it).details();
         let watched: Vec<Details> =
             tokio::task::spawn_blocking(move || listed.into_iter().map(read).collect()).await.ok()?;
