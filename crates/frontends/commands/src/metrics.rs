@@ -73,6 +73,7 @@ pub fn text(sources: &Sources<'_>) -> String {
     let mut page = Page::default();
     page.single("problems", sources.health.problem_count());
     services(&mut page, sources.health);
+    databases(&mut page, sources.health);
     hosts(&mut page, sources.health);
     nodes(&mut page, sources.status);
     connections(&mut page, sources.status);
@@ -139,6 +140,32 @@ fn services(page: &mut Page, health: &Health) {
     let blocked = health.services.iter().filter(|it| matches!(it.failover, Readiness::Blocked(_)));
     page.single("failover_blocked", blocked.count());
     page.single("fencing_loops", health.facts.loops.len());
+}
+
+fn databases(page: &mut Page, health: &Health) {
+    let all = Vec::from_iter(health.services.iter().filter_map(|it| it.database.as_ref()));
+    if all.is_empty() || health.facts.stale.is_some() {
+        return;
+    }
+    let members = || all.iter().flat_map(|it| it.members.iter().map(|member| (&*it.id, member)));
+    page.metric("database_copy");
+    for (id, it) in members() {
+        page.sample("database_copy", &[("service", id), ("node", &it.node), ("state", it.state())], 1);
+    }
+    page.metric("database_lag_bytes");
+    for (id, it, lag) in members().filter_map(|(id, it)| Some((id, it, it.lag()?))) {
+        page.sample("database_lag_bytes", &[("service", id), ("node", &it.node)], lag);
+    }
+    page.metric("database_commits");
+    for (it, commits) in all.iter().filter_map(|it| Some((it, it.commits()?))) {
+        for state in postgresql_types::Commits::ALL {
+            page.sample(
+                "database_commits",
+                &[("service", &it.id), ("state", state.name())],
+                u8::from(*state == commits),
+            );
+        }
+    }
 }
 
 fn hosts(page: &mut Page, health: &Health) {

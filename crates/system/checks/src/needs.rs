@@ -98,6 +98,8 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
             .agent()
             .map(|it| it.kind.trim_end_matches(".service").to_owned());
         values.extend(name_parts(&kind.unwrap_or_default()));
+        let directory = values.get("config").and_then(|it| Some(it.rsplit_once('/')?.0.to_owned()));
+        values.extend(directory.map(|it| ("@config".to_owned(), it)));
         let mut needs = vec![Need::new(Kind::Agent, &agent, false)];
         let mut tests = Vec::new();
         for row in rows.entry(agent.clone()).or_insert_with(|| table.rows(&agent)).iter() {

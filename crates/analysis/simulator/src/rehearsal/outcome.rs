@@ -100,6 +100,7 @@ impl Rehearsal {
                 ));
             }
         }
+        self.note_refusals(watch, &mut outcome);
         if let Some(host) = self.unfenced().filter(|_| outcome.verdict == Verdict::Survives) {
             outcome.note =
                 Some(format!("{host} is not fenced, so the cluster cannot recover from any further failure"));
@@ -140,6 +141,22 @@ impl Rehearsal {
             |id: &String| catalog.parts[id].is_bound && catalog.parts[id].place.active.iter().all(is_gone);
         let down = watch.down.iter().filter(|(_, (_, since))| since.is_some());
         down.flat_map(|(service, _)| catalog.missing(*service, &watch.places)).any(|id| !is_expected(id))
+    }
+
+    /// Simulated agents promote any instance. The PostgreSQL agent does not, with too few copies.
+    fn note_refusals(&self, watch: &Watch, outcome: &mut Outcome) {
+        let catalog = &self.base.catalog;
+        for (id, part, database) in
+            catalog.parts.iter().filter_map(|(id, it)| Some((id, it, it.database.as_ref()?)))
+        {
+            let Some(place) = watch.places.get(id).filter(|it| !it.promoted.is_empty()) else { continue };
+            if let Some(why) = database.obstacle_with(|it| place.active.contains(&it.node)) {
+                let service = catalog.services[part.service].0.clone();
+                outcome.outages.retain(|it| it.service != service);
+                outcome.outages.push(Outage { service, time: None, nodes: Vec::new(), why: Some(why) });
+                (outcome.verdict, outcome.unknown_because) = (Verdict::Fails, None);
+            }
+        }
     }
 
     fn lone_primary(&self, watch: &Watch) -> Option<&String> {

@@ -38,6 +38,8 @@ pub(super) struct Part {
     pub waits_for_standby: bool,
     /// See [`view::health::needs_peers`].
     pub needs_peers: Option<&'static str>,
+    /// What the PostgreSQL agent has reported before any failure.
+    pub database: Option<view::health::database::Database>,
     /// Permanent constraints allow it only where it runs, so it is meant to go down with that host.
     pub is_bound: bool,
     /// Its crash raises an alarm of `fast-detection`.
@@ -126,6 +128,10 @@ impl Part {
             promoted_max: top.clone_settings().map_or(0, |it| it.promoted_max.unsigned_abs() as usize),
             waits_for_standby: view::health::waits_for_standby(it),
             needs_peers,
+            database: view::health::database::Database::of(model, id, |node| {
+                let instances = top.children.iter().map(|it| &model.resources[*it]);
+                instances.filter(|it| it.active_on.contains(&node)).map(|it| it.current_role).max()
+            }),
             is_bound: false,
             is_watched: it.fast_detection && it.managed,
             is_watch_unreported: false,

@@ -12,7 +12,7 @@ use cluster_types::fencing::WATCHDOG_DEVICE;
 
 use super::{ACTIVE, COMPLAINT, Cluster, FAIL_COUNT, Finding, NO_FENCING, Severity, UNTESTED};
 use crate::health::{Health, Service, abridged};
-use crate::why::{Cause, ClusterWait, FenceTrouble, Guard, NodeTrouble, Remedy};
+use crate::why::{Cause, ClusterWait, DatabaseTrouble, FenceTrouble, Guard, NodeTrouble, Remedy};
 
 /// A root cause, with what follows from it.
 #[derive(Clone, Debug, PartialEq)]
@@ -249,6 +249,15 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
         | Cause::NoPromotionScore { resource, .. } => {
             (Subject::Placement(base_name(&resource).to_owned()), Rank::State)
         }
+        Cause::Database {
+            resource: id,
+            trouble: DatabaseTrouble::NoMajority | DatabaseTrouble::Blocked,
+            ..
+        } => (Subject::Placement(id), Rank::Stuck),
+        Cause::Database { node, trouble: DatabaseTrouble::Fault, .. } => {
+            (Subject::Node(node), Rank::Diagnosis)
+        }
+        Cause::Database { node, .. } => (Subject::Node(node), Rank::Symptom),
         Cause::Unchecked { .. } | Cause::Probing { .. } => {
             (Subject::Issue(crate::health::hosts::UNCHECKED.to_owned()), Rank::Symptom)
         }
@@ -311,6 +320,13 @@ fn links(all: &[Member], health: &Health) -> BTreeMap<Subject, Subject> {
     links
 }
 
+/// The node of a database's failed start, if the agent's report there has the reason and the remedy.
+fn diagnosed_by_agent(it: &Member, health: &Health) -> Option<String> {
+    let (Subject::Resource(id), Some(node)) = (&it.subject, &it.finding.node) else { return None };
+    let member = health.service(id)?.database.as_ref()?.member(node)?;
+    (member.role.is_none() && member.problem().is_some()).then(|| node.clone())
+}
+
 fn root_subject(it: &Member, links: &BTreeMap<Subject, Subject>, health: &Health) -> Subject {
     let lacks_quorum = || links.values().any(|it| *it == Subject::Quorum);
     let first = match &it.finding.cause {
@@ -329,7 +345,7 @@ fn root_subject(it: &Member, links: &BTreeMap<Subject, Subject>, health: &Health
         {
             Subject::Quorum
         }
-        _ => it.subject.clone(),
+        _ => diagnosed_by_agent(it, health).map_or_else(|| it.subject.clone(), Subject::Node),
     };
     std::iter::successors(Some(&first), |it| links.get(*it)).last().unwrap_or(&first).clone()
 }

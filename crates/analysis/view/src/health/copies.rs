@@ -55,11 +55,7 @@ pub fn survey(cib: &Cib, now: Clock, facts: &Facts) -> Survey {
     let copies = |(index, service): (usize, Service)| {
         let monitors = operations(&run.model, service.instances[0]).iter().filter(|it| it.is_enabled());
         Copies {
-            running: service
-                .instances
-                .iter()
-                .filter_map(|it| instance(&run, *it, service.promotable))
-                .collect(),
+            running: service.instances.iter().filter_map(|it| instance(&run, *it, &service)).collect(),
             possible: service.instances.len().min(subjects.hosts(index).len()),
             interval: monitors.map(|it| it.interval).max().unwrap_or(0),
             service,
@@ -69,7 +65,7 @@ pub fn survey(cib: &Cib, now: Clock, facts: &Facts) -> Survey {
     Survey { services, fail_counts: run.fail_counts }
 }
 
-fn instance(run: &Run<'_>, id: ResourceId, is_promotable: bool) -> Option<Instance> {
+fn instance(run: &Run<'_>, id: ResourceId, service: &Service) -> Option<Instance> {
     let (model, (node, role)) = (&run.model, run.working[id.index()]?);
     let launcher = launcher_of_node(model, node).and_then(|it| run.working[it.index()]);
     let promoted = role == Role::Promoted;
@@ -78,7 +74,11 @@ fn instance(run: &Run<'_>, id: ResourceId, is_promotable: bool) -> Option<Instan
         host: model.nodes[launcher.map_or(node, |it| it.0)].name.to_string(),
         promoted,
         managed: model.resources[id].managed,
-        in_sync: if promoted { Some(true) } else { is_promotable.then(|| in_sync(run, id, node)).flatten() },
+        in_sync: match &service.database {
+            _ if promoted => Some(true),
+            Some(database) => database.member(&model.nodes[node].name).and_then(|it| database.is_in_sync(it)),
+            None => service.promotable.then(|| in_sync(run, id, node)).flatten(),
+        },
     })
 }
 

@@ -59,6 +59,10 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
         for (index, (own, targets)) in indexes.into_iter().zip(own) {
             let of_hosts = evidence.obstacles(run, subjects[&*services[index].id], host, &targets);
             let own = own.into_iter().map(|it| as_forecast(run, it, &bound));
+            // the agent's own verdict follows below, and says more than the missing score
+            let has_verdict =
+                services[index].database.as_ref().is_some_and(|it| it.against_failover().is_some());
+            let own = own.filter(|it| !has_verdict || !matches!(it.cause, Cause::Database { .. }));
             found.entry(index).or_default().extend(own.chain(of_hosts).chain(common.iter().cloned()));
         }
     }
@@ -66,9 +70,10 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
         let service = &mut services[index];
         let standby =
             super::standby::missing(run, &service.instances).filter(|_| service.obstacles.is_empty());
+        let database = service.database.as_ref().and_then(super::database::Database::against_failover);
         let stale = super::storage::stale_copies(run, &service.instances);
         let waits = run.facts.waiting.iter().filter(|it| it.needs_administrator && it.names(&service.id));
-        let causes = standby.into_iter().chain(stale).chain(waits.map(ClusterWait::cause));
+        let causes = standby.into_iter().chain(database).chain(stale).chain(waits.map(ClusterWait::cause));
         let actual = Readiness::of(obstacles.into_iter().chain(causes.map(here)));
         service.failover =
             if service.bound_to.is_some() { Readiness::Bound(Box::new(actual)) } else { actual };

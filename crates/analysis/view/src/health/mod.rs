@@ -6,6 +6,7 @@
 mod addresses;
 pub(crate) mod client_links;
 pub mod copies;
+pub mod database;
 mod differences;
 mod evidence;
 mod excess;
@@ -156,10 +157,10 @@ pub fn explain(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Fact
         let Some(part) = parts.min_by_key(|part| std::cmp::Reverse((part.role, part.next_role))) else {
             continue;
         };
-        let failures = service
-            .obstacles
-            .iter()
-            .filter(|it| matches!(it.cause, Cause::Recovering { .. } | Cause::NoStandby { .. }));
+        let failures = service.obstacles.iter().filter(|it| {
+            matches!(it.cause, Cause::Recovering { .. } | Cause::NoStandby { .. } | Cause::Database { .. })
+        });
+        part.remarks.extend(service.database.iter().flat_map(database::Database::lines));
         part.remarks.extend(failures.map(why::Obstacle::sentence));
         let is_news = |cause: &Cause| service.failover.obstacles().iter().all(|it| it.cause != *cause);
         let of_hosts = found.iter().filter(|(cause, id)| *id == Some(&service.id) && is_news(cause));
@@ -204,6 +205,7 @@ fn of_run(mut run: Run<'_>) -> Health {
     let (outages, mut risks) = findings::of_hosts(evidence.findings(&run, &services));
     risks.extend(run.facts.stopped_roll.clone().map(|cause| Finding { cause, resources: Vec::new() }));
     risks.extend(findings::fence_race(&run));
+    risks.extend(database::risks(&services));
     let found = findings::present(&run, &shortcomings, &services);
     let (wished, mut problems) = found.into_iter().partition(|it| it.cause.is_requested());
     let pending = pending::take(&mut run.model, &mut problems);

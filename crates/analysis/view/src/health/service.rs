@@ -32,6 +32,8 @@ pub struct Service {
     pub is_unmonitored: bool,
     /// It has more copies or primaries than allowed, which is always critical.
     pub excess: Option<super::Excess>,
+    /// What the PostgreSQL agent reports.
+    pub database: Option<super::database::Database>,
     pub(super) instances: Vec<ResourceId>,
 }
 
@@ -100,6 +102,7 @@ pub(super) fn all(run: &Run<'_>) -> Vec<Service> {
     let mut all =
         Vec::from_iter(instances(&run.model).into_iter().map(|(id, instances)| assess(run, id, instances)));
     super::client_links::note(run, &mut all);
+    super::database::note(run, &mut all);
     super::excess::note_known(run, &mut all);
     all
 }
@@ -156,6 +159,7 @@ fn assess(run: &Run<'_>, id: &str, instances: Vec<ResourceId>) -> Service {
                 .filter(|it| serves_on(run, **it).is_some())
                 .all(|it| in_maintenance(run, *it)),
         excess: None,
+        database: super::database::Database::of_instances(run, &instances),
         instances,
     }
 }

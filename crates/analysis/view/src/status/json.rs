@@ -70,7 +70,7 @@ pub fn root_cause(it: &crate::findings::Problem, manager: Manager) -> Value {
 }
 
 fn service(it: &Service, health: &Health) -> Value {
-    json!({
+    let mut value = json!({
         "id": it.id,
         "state": it.state.name(),
         "monitored": !it.is_unmonitored,
@@ -80,7 +80,11 @@ fn service(it: &Service, health: &Health) -> Value {
         "obstacles": obstacles_as_json(&it.obstacles, health.facts.manager),
         "failover": readiness_as_json(&it.failover, health.facts.manager),
         "bound_to": it.bound_to,
-    })
+    });
+    if let Some(database) = &it.database {
+        value["database"] = database.json();
+    }
+    value
 }
 
 fn node(node: &NodeStatus) -> Value {

@@ -54,6 +54,7 @@ impl Cause {
         }
         match (self, self.remedy()) {
             _ if self.issue_kind() == Some(api::vital_signs::STALE) => Risk::Safe,
+            (Cause::Database { trouble: super::DatabaseTrouble::NoMajority, .. }, _) => Risk::DataLoss,
             (
                 Cause::Fencing {
                     trouble: FenceTrouble::Failed { .. } | FenceTrouble::Distrusted { .. }, ..
@@ -109,6 +110,7 @@ impl Cause {
             Cause::QuorumUnknown => "run 'systole survive' to check this with corosync.conf".to_owned(),
             Cause::Waiting { advice, .. } => advice.clone(),
             Cause::Host { node, issue } => format!("on {node}: {}", crate::plain::plain(&issue.fix)),
+            Cause::Database { fix, .. } => crate::plain::plain(fix).into_owned(),
             Cause::Bound { resource, .. } => format!(
                 "nothing to do if {resource} belongs to that host. Otherwise prepare another host first, and then change the constraints"
             ),

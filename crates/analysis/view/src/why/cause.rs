@@ -167,6 +167,16 @@ pub enum Cause {
     UnmetOrder { resource: String, constraint: String },
     /// The database has a primary but no standby that replicates, and its agent leaves synchronous commits waiting for one.
     NoStandby { resource: String },
+    /// What the PostgreSQL agent reports about the copy on a node, or what follows from its reports.
+    Database {
+        resource: String,
+        node: String,
+        trouble: DatabaseTrouble,
+        #[serde(skip)]
+        text: String,
+        #[serde(skip)]
+        fix: String,
+    },
     /// No other node could run it.
     NoOtherNode,
     /// The cluster is too large to assess the loss of every host.
@@ -203,6 +213,23 @@ pub enum Cause {
     StaleCopy { resource: String, node: String },
     /// After a failover the resource would be started first, and only then does its agent choose one to promote.
     PromotedLater { resource: String },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DatabaseTrouble {
+    /// Too few copies answer for a promotion.
+    NoMajority,
+    /// Commits wait for a standby.
+    Blocked,
+    /// No standby would be promoted if the primary were lost.
+    NoTakeover,
+    /// The agent is bringing the copy back.
+    Repair,
+    /// It cannot, or has found something else.
+    Fault,
+    /// It does not report.
+    Unknown,
 }
 
 /// A moment as people see it on this host's clock; programs get the seconds since the epoch.
@@ -331,6 +358,7 @@ impl Cause {
             | Cause::FencingLoop { .. }
             | Cause::QuorumUnknown
             | Cause::NoStandby { .. }
+            | Cause::Database { .. }
             | Cause::NoOtherNode
             | Cause::NotAssessed
             | Cause::Unsupported { .. }

@@ -1,6 +1,6 @@
 //! How causes are classified.
 
-use super::{Cause, FenceTrouble, Guard, NodeTrouble};
+use super::{Cause, DatabaseTrouble, FenceTrouble, Guard, NodeTrouble};
 
 impl Cause {
     /// An administrator asked for it.
@@ -49,9 +49,10 @@ impl Cause {
     /// Something is broken, as opposed to configured that way or shut down.
     pub fn is_fault(&self) -> bool {
         match self {
-            Cause::Fencing { .. } | Cause::NoPromotionScore { .. } | Cause::Host { .. } => {
-                !self.is_uncertain()
-            }
+            Cause::Fencing { .. }
+            | Cause::NoPromotionScore { .. }
+            | Cause::Host { .. }
+            | Cause::Database { .. } => !self.is_uncertain(),
             Cause::Banned {
                 guard: Some(Guard::Drbd { .. } | Guard::Attributes { reported: true, .. }),
                 ..
@@ -78,6 +79,7 @@ impl Cause {
                 | Cause::NoPromotionScore { score: None, .. }
                 | Cause::Starting { .. }
                 | Cause::QuorumUnknown
+                | Cause::Database { trouble: DatabaseTrouble::Unknown, .. }
                 | Cause::NotAssessed
                 | Cause::Unchecked { .. }
                 | Cause::Detour { .. }
@@ -132,6 +134,7 @@ impl Cause {
             | Cause::Unchecked { node, .. }
             | Cause::Detour { node }
             | Cause::Probing { node }
+            | Cause::Database { node, .. }
             | Cause::StaleCopy { node, .. } => Some(node),
             _ => self.node(),
         }

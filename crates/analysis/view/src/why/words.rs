@@ -83,6 +83,7 @@ fn cause(it: &Cause) -> String {
         | Cause::NotAssessed
         | Cause::Waiting { .. }
         | Cause::Host { .. }
+        | Cause::Database { .. }
         | Cause::FenceRace
         | Cause::Probing { .. }
         | Cause::BeingFenced { .. }
@@ -383,6 +384,7 @@ fn short(it: &Cause) -> String {
         Cause::QuorumUnknown => "quorum without a node depends on Corosync's settings".to_owned(),
         Cause::UnmetOrder { constraint, .. } => format!("order {constraint} cannot be met"),
         Cause::NoStandby { .. } => "no standby in sync, commits may be blocked".to_owned(),
+        Cause::Database { text, .. } => crate::plain::plain(text).into_owned(),
         Cause::NoOtherNode => "no other node can take over".to_owned(),
         Cause::NotAssessed => "the cluster is too large to check the loss of every host".to_owned(),
         Cause::Unsupported { feature_set } => format!("unsupported feature set {feature_set}"),

@@ -127,10 +127,14 @@ fn of_replicas(now: &Snapshot, node: &str, reasons: &mut Vec<String>, warnings: 
         let current = || it.running.iter().filter(|it| it.in_sync != Some(false));
         let others = current().filter(|it| it.host != node && !out.contains(&it.host)).count();
         let id = &it.service.id;
+        let needed = it.service.database.as_ref().map_or(2, |it| it.majority());
         match (current().any(|it| it.host == node), others) {
-            (true, _) if others < it.possible.saturating_sub(1).min(2) => reasons.push(format!(
+            (true, _) if others < it.possible.saturating_sub(1).min(needed) => reasons.push(format!(
                 "a replica of {id} on another node is stopped or not in sync: bring it back first ('systole why {id}')"
             )),
+            (true, 1) if it.service.database.is_some() => {
+                warnings.push(format!("the commits of {id} have only one copy while {node} is out"));
+            }
             (true, 1) => warnings.push(format!(
                 "{id} has no replica while {node} is out; with synchronous replication, commits wait for that long"
             )),

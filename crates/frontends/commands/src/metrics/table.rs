@@ -35,6 +35,21 @@ pub const METRICS: &[(&str, &[&str], &str)] = &[
         &["service", "node", "state"],
         "1 for the state of a service on a node, as in systole verify: active, ready, unknown, warning, failed or offline.",
     ),
+    (
+        "database_copy",
+        &["service", "node", "state"],
+        "1 for the state of a replicated database's copy: primary, streaming, catching-up, waiting, recovering, rewinding, copying, unusable, stopped, offline or unknown.",
+    ),
+    (
+        "database_lag_bytes",
+        &["service", "node"],
+        "How far a standby's replay is behind, rounded down to a power of two. Less than 16 MiB is 0.",
+    ),
+    (
+        "database_commits",
+        &["service", "state"],
+        "1 for what happens to a commit on the primary: replicated, one-copy or blocked.",
+    ),
     ("host_checked_seconds", &["node"], "Unix time of a host's last checks."),
     ("risks", &[], "Number of risks, as in systole status: mostly what the host checks have found."),
     ("interlock_refusals", &[], "Number of operations that the interlock refuses."),

@@ -5,6 +5,7 @@ use change::Configuration;
 use commands::roll::{Roll, Visit};
 use commands::watch::{Snapshot, Watch};
 use commands::{Problem, exit};
+use postgresql_types::{PRIMARY_SCORE, STANDBY_SCORE};
 use serde_json::{Value, json};
 use view::preview::{self, Preview, Trial};
 
@@ -77,12 +78,25 @@ pub fn make(
         let (warnings, node) = left.remove(0);
         let mark = Mark::new(&now.survey, mark::is_standby(&now.configuration, &node), Vec::new());
         let out = simulate(watch, &mut now.configuration, |it| mark.write(it, &node))?;
+        rescore(&mut now);
         let back = simulate(watch, &mut now.configuration, |it| mark.remove(it, &node))?;
         now = Snapshot::with(now.live, now.configuration);
         roll.nodes.push(Visit { node: node.clone(), ..Visit::default() });
         expected.push(Expected { node, warnings, previews: [out, back] });
     }
     Ok(expected)
+}
+
+/// The PostgreSQL agent gives the highest score to whichever copy is the primary, so a switchover is not followed by a move back.
+fn rescore(now: &mut Snapshot) {
+    let survey = Snapshot::with(now.live.clone(), now.configuration.clone()).survey;
+    for database in survey.services.iter().filter_map(|it| it.service.database.as_ref()) {
+        for member in &database.members {
+            let score = if member.is_primary() { PRIMARY_SCORE } else { STANDBY_SCORE }.to_string();
+            let name = format!("master-{}", database.id);
+            view::simulation::set_transient(&mut now.configuration.document, &member.node, &name, &score);
+        }
+    }
 }
 
 fn nodes(now: &Snapshot, named: &[String]) -> Result<Vec<String>, Problem> {

@@ -148,6 +148,8 @@ impl Resource {
                 self.verified.take_if(|_| was_up);
                 return true;
             }
+            // the host is not at fault, and the agent's report says what is missing
+            "promote" if reason(outcome).starts_with(postgresql_types::REFUSED) => return false,
             "start" | "promote" => &*run.action,
             "migrate_to" | "migrate_from" => "migration",
             _ => return false,

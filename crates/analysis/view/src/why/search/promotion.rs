@@ -205,6 +205,10 @@ impl Search<'_, '_> {
     }
 
     fn no_score(&self, leaf: ResourceId, node: NodeId) -> Cause {
+        let database = crate::health::database::Database::of_leaf(self.run, leaf);
+        if let Some(reported) = database.and_then(|it| it.unfit(&self.node_name(node))) {
+            return reported;
+        }
         let score = promotion_score(self.model, leaf, node).map(|(_, score)| score.value());
         let resource = self.model.resources[leaf].configured_id.to_string();
         let attribute = promotion_attribute(self.model, leaf);
