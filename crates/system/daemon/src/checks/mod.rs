@@ -285,7 +285,11 @@ impl Checker {
                     running.spawn(async move {
                         let mut issues = calls::verify(&context, &checked.id, &call).await;
                         issues.extend(calls::ask_service(&context, &checked.id, &call).await);
-                        record.with(|past| past.note_verified(&checked, issues, Vec::from_iter(own)));
+                        record.with(|past| {
+                            // the cluster may have started it since the round
+                            issues.retain(|it| !past.is_up(&checked.id) || *it != strays::issue(&checked.id));
+                            past.note_verified(&checked, issues, Vec::from_iter(own));
+                        });
                     });
                 }
                 self.vitals.fence_devices.check(is_meant).await;
