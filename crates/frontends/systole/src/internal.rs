@@ -27,6 +27,8 @@ pub enum Command {
     RunTest,
     /// Carry a request about a systemd unit, given as JSON, to the hosts, and print their answers
     Unit { request: String },
+    /// Carry a step of `systole database`, given as JSON, to the hosts, and print their answers
+    Database { order: String },
     /// Lead the roll whose order is in this directory
     Roll { directory: PathBuf },
     /// Write the manual pages for these command names
@@ -48,6 +50,7 @@ pub fn run(command: Command) -> ExitCode {
         Command::CheckHost => check_host(),
         Command::RunTest => run_test(),
         Command::Unit { request } => ask_units(&request),
+        Command::Database { order } => ask_database(&order),
         Command::Roll { directory } => crate::roll::leader::run(&directory),
         Command::ManPages { directory, names } => crate::man_pages::write(&directory, &names),
     };
@@ -77,6 +80,12 @@ fn check_host() -> io::Result<()> {
 fn ask_units(request: &str) -> io::Result<()> {
     let report = host::user_units::ask(&host::Places::system(), &serde_json::from_str(request)?)?;
     println!("{}", serde_json::to_string(&report)?);
+    Ok(())
+}
+
+fn ask_database(order: &str) -> io::Result<()> {
+    let replies = host::database::ask(&host::Places::system(), &serde_json::from_str(order)?)?;
+    println!("{}", serde_json::to_string(&replies)?);
     Ok(())
 }
 

@@ -8,6 +8,7 @@ mod cluster;
 mod completion;
 mod console;
 mod daemons;
+mod database;
 mod demo;
 mod doctor;
 mod drain;
@@ -126,6 +127,12 @@ enum Command {
     #[command(subcommand)]
     #[command(after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120")]
     Service(service::Command),
+    /// Replicate a PostgreSQL server, and look after its copies
+    #[command(subcommand)]
+    #[command(
+        after_help = "Examples:\n  systole database add postgresql --ip 192.168.0.120\n  systole database status"
+    )]
+    Database(database::Command),
     /// Update and reboot all nodes in turn, or run a failover drill
     Roll(roll::Arguments),
     /// Move all services off a node, if that is safe
@@ -195,6 +202,7 @@ impl Command {
             Command::Fence(fencing::Command::Setup(_)) => Effect::ChangesHostByPlan,
             Command::Cluster(_) | Command::Restore(_) => Effect::ChangesHostByPlan,
             Command::Service(command) => command.effect(),
+            Command::Database(command) => command.effect(),
             Command::Roll(_) | Command::Drain(_) | Command::Undrain(_) => Effect::StartsOrStopsNodes,
             Command::Host(arguments) => arguments.effect(),
             Command::Verify(arguments) => arguments.effect(),
@@ -311,6 +319,7 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
         Command::Diff(arguments) => history::diff(&arguments),
         Command::Maintenance(command) => maintenance::run(&command),
         Command::Service(command) => service::run(&command),
+        Command::Database(command) => database::run(&command),
         Command::Roll(arguments) => roll::run(&arguments),
         Command::Drain(arguments) => drain::drain(&arguments),
         Command::Undrain(arguments) => drain::undrain(&arguments),

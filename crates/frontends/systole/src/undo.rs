@@ -64,7 +64,15 @@ fn take_back(number: u64, options: &agent_values::Protection) -> Result<String, 
         let after = &configuration.document;
         Ok::<_, Problem>((before != *after, kept))
     };
-    let removal = Removal::of(&Configuration::new(session.cib()?), edit)?;
+    let before = Configuration::new(session.cib()?);
+    let (removal, mut after) = (Removal::of(&before, edit)?, before.clone());
+    edit(&mut after)?;
+    if let Some(id) = commands::service::only_in(&after, &before) {
+        let text = format!(
+            "the copies of {id} are retired: 'systole database add' replicates it again. Nothing was changed."
+        );
+        return Err(Problem::new(exit::ERROR, text));
+    }
     let mut watch = service::watch(&mut session, service::STOP_WAIT);
     let (is_changed, kept) = match removal.has_guard() || removal.needs_stop {
         true => removal.carry_out(&mut watch, "systole", edit)?,

@@ -10,6 +10,7 @@ mod parts;
 
 pub use answers::{Answers, Mistake};
 pub use catalog::{ALL, SERVICE, UnitNeeds, gateway_id, gateway_parts, service_parts};
+pub use catalog::{DatabaseParts, database_parts, only_on};
 
 use change::{Change, Pair};
 

@@ -100,9 +100,12 @@ impl Draft {
 }
 
 pub(crate) fn address(id: &str, answers: &Answers) -> Draft {
-    primitive(id, "ocf:heartbeat:IPaddr2")
-        .answers(answers, &["ip", "cidr_netmask", "nic"])
-        .times("20s", "20s", "10s", "20s")
+    floating(id).answers(answers, &["ip", "cidr_netmask", "nic"])
+}
+
+/// An address, without its parameters.
+pub(crate) fn floating(id: &str) -> Draft {
+    primitive(id, "ocf:heartbeat:IPaddr2").times("20s", "20s", "10s", "20s")
 }
 
 pub(crate) fn filesystem(id: &str, answers: &Answers) -> Draft {

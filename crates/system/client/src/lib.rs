@@ -185,6 +185,15 @@ impl Client {
         Ok(answer["text"].as_str().unwrap_or_default().to_owned())
     }
 
+    /// Has the hosts do a step of `systole database`.
+    pub fn ask_database(&mut self, order: &serde_json::Value) -> Result<serde_json::Value> {
+        // a server may take long to stop or to recover
+        let usual = std::mem::replace(&mut self.timeout, Duration::from_secs(35 * 60));
+        let replies = self.post("/database", order);
+        self.timeout = usual;
+        replies
+    }
+
     /// Inspects or changes a systemd unit on the hosts.
     pub fn ask_units(&mut self, request: &api::UnitRequest) -> Result<api::UnitReport> {
         // a unit may take long to stop

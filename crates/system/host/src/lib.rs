@@ -12,6 +12,7 @@
 pub mod booth;
 mod certificates;
 pub mod cluster;
+pub mod database;
 pub mod enrol;
 pub mod facts;
 mod files;

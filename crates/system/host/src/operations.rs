@@ -86,6 +86,7 @@ pub fn perform(places: &Places, request: Request) -> Reply {
             address.map(|it| address::look_for(it, &mut state)).transpose()?;
             Ok(Answer::Unit(state))
         }
+        Request::Database(job) => Ok(Answer::Database(Box::new(crate::database::perform(&job)?))),
         Request::Roll(job) => crate::roll::perform(places, job),
     }
 }

@@ -151,6 +151,8 @@ pub enum Request {
         address: Option<std::net::IpAddr>,
     },
     Roll(crate::roll::Job),
+    /// From 0.6.0 on.
+    Database(Box<postgresql_types::jobs::Job>),
 }
 
 /// A host that logs in, and what it calls the host that it logs in to.
@@ -245,6 +247,7 @@ pub enum Answer {
     Booth(Booth),
     Unit(api::UnitOnHost),
     Units(Vec<String>),
+    Database(Box<postgresql_types::jobs::Outcome>),
 }
 
 /// A host's reason for not doing something.
@@ -306,6 +309,7 @@ impl Request {
             | Request::Unit { action: api::UnitAction::Inspect, .. }
             | Request::Roll(crate::roll::Job::Check(_))
             | Request::Certificate(CertificateJob::ServerAuthority | CertificateJob::ExportAuthority) => true,
+            Request::Database(job) => job.only_reads(),
             Request::SelfFencing { words } => {
                 matches!(words.first().map(String::as_str), None | Some("config" | "status"))
                     || words.iter().any(|word| word == "--dry-run")
@@ -317,7 +321,7 @@ impl Request {
 
     /// Whether only a node of the host's own cluster may ask for it. Known hosts may belong to other clusters.
     pub(crate) fn is_for_nodes(&self) -> bool {
-        matches!(self, Request::Unit { .. } | Request::Roll(_))
+        matches!(self, Request::Unit { .. } | Request::Roll(_) | Request::Database(_))
     }
 
     /// How long the answer may take. Stopping the manager waits for its resources.
@@ -329,6 +333,7 @@ impl Request {
             Request::Run(_) | Request::Forget { .. } | Request::SelfFencing { .. } => 150,
             Request::Report { .. } | Request::Certificate(_) => 300,
             Request::Unit { action: api::UnitAction::Stop, .. } | Request::StopCopies(_) => 30 * 60,
+            Request::Database(_) => 30 * 60,
             Request::AwaitOnline { seconds, .. } => seconds.saturating_add(30),
             _ => 60,
         })
@@ -412,6 +417,7 @@ impl fmt::Display for Request {
                 );
             }
             Request::Roll(job) => return job.fmt(f),
+            Request::Database(job) => return job.fmt(f),
         })
     }
 }

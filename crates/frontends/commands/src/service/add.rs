@@ -147,7 +147,7 @@ fn resource_of(configuration: &Configuration, names: &[&str]) -> Option<xml::Nod
     })
 }
 
-fn owner_of(configuration: &Configuration, address: &str) -> Option<xml::NodeId> {
+pub(super) fn owner_of(configuration: &Configuration, address: &str) -> Option<xml::NodeId> {
     let parse = |text: &str| text.parse::<IpAddr>().ok();
     let has = |it, name| configuration.parameter(it, name).is_some_and(|it| parse(&it) == parse(address));
     let is_address = |it: &xml::NodeId| configuration.agent(*it).kind.starts_with("IP");

@@ -1,6 +1,7 @@
 //! systemd units as services of the cluster, for `systole service` and the console (`docs/guides/service.md`).
 
 mod add;
+mod database;
 mod gateway;
 mod hosts;
 pub mod remove;
@@ -10,6 +11,7 @@ use change::Configuration;
 
 use crate::{Problem, exit};
 pub use add::{Plan, plan};
+pub use database::{check_address, databases, only_in};
 pub use gateway::gateway_of;
 
 fn refusal(text: impl Into<String>) -> Problem {

@@ -38,6 +38,7 @@ impl Removal {
     ) -> Result<Removal, Problem> {
         let mut after = before.clone();
         edit(&mut after)?;
+        super::database::check_kept(before, &after)?;
         let resources = removal::Removal::between(before, &after);
         let agents = resources.ids.iter().filter_map(|id| before.resource(id)).map(|it| before.agent(it));
         Ok(Removal {

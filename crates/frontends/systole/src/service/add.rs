@@ -77,6 +77,11 @@ pub(super) fn add(arguments: &Add) -> Result<(), Problem> {
     if let Some(reason) = &plan.unchecked {
         return Err(unchanged(Problem::new(exit::ERROR, format!("the hosts cannot be checked: {reason}"))));
     }
+    if arguments.unit.starts_with("postgresql") {
+        eprintln!(
+            "Note: this runs one server at a time. For replicated copies, use 'systole database add postgresql'."
+        );
+    }
     let mut watch = super::watch(&mut session, arguments.timeout);
     let tried = plan.try_out(&mut watch).map_err(unchanged)?;
     plan.warnings.iter().chain(&tried).for_each(|text| eprintln!("Warning: {}", commands::plain(text)));

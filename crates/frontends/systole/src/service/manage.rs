@@ -54,6 +54,9 @@ impl Move {
         let mut words =
             vec!["resource", "move", configuration.id(configuration.container(service).unwrap_or(service))];
         words.extend(self.node.as_deref());
+        if commands::service::databases(&configuration).contains(&service) {
+            return crate::database::switch_over(&mut session, name, self.node.as_deref());
+        }
         eprintln!("Moving {name}...");
         let ended = own::ask("pcs", &words);
         if ended.code != 0 {

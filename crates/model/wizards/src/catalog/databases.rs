@@ -39,7 +39,7 @@ pub(super) const POSTGRESQL_PAF: Wizard = Wizard {
     category: Category::Database,
     title: "PostgreSQL with replication",
     about: "A PostgreSQL primary with standbys, and an address on the primary. Install resource-agents-paf and set up \
-            replication from that address first (docs/guides/postgresql.md). The default paths are those of Debian 12.",
+            replication from that address first (docs/guides/postgresql-paf.md). The default paths are those of Debian 12.",
     parameters: &[
         ID,
         required("ip", Kind::Address, "address of the primary, for clients and standbys"),
@@ -61,7 +61,7 @@ pub(super) const POSTGRESQL_PAF: Wizard = Wizard {
 };
 
 /// Standbys receive the primary's last changes through its address, so the address must outlast the demotion.
-fn stop_after_demotion(change: Change) -> Vec<Change> {
+pub(super) fn stop_after_demotion(change: Change) -> Vec<Change> {
     let Change::AddOrder(order) = change else { return vec![change] };
     let start = Order { options: vec![("symmetrical".to_owned(), "false".to_owned())], ..order };
     let stop = Order {

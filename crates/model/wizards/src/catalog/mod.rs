@@ -3,10 +3,12 @@
 mod basic;
 mod crmsh_names;
 mod databases;
+mod replicated;
 mod servers;
 mod service;
 mod storage;
 
+pub use replicated::{DatabaseParts, database_parts, only_on};
 pub use service::{SERVICE, UnitNeeds, gateway_id, gateway_parts, service_parts};
 
 use crate::Wizard;

@@ -8,6 +8,7 @@ use std::time::Duration;
 use agents::process::{self, Control, End, Environment, Spec};
 use api::{Done, Problem, Severity, UnitAction, UnitReport, UnitRequest};
 use axum::Json;
+use postgresql_types::jobs::Order;
 use serde::Deserialize;
 use tokio::sync::Semaphore;
 
@@ -96,13 +97,7 @@ pub(super) async fn node_services(caller: Caller, Sent(asked): Sent<NodeServices
 #[utoipa::path(post, path = "/v1/units", request_body = UnitRequest,
     responses((status = 200, body = UnitReport), (status = 403, body = Problem), (status = 502, body = Problem)))]
 pub(super) async fn units(caller: Caller, Sent(asked): Sent<UnitRequest>) -> Answer<Json<UnitReport>> {
-    let Json(rights) = rights::rights(caller.clone()).await?;
-    let obstacles = [
-        (!rights.write_all, "that needs write permission for all of /cib"),
-        (caller.context.engine.is_none(), "that is not possible on a remote node"),
-        (caller.context.paths.socket != platform::Paths::system().socket, "these nodes share one machine"),
-    ];
-    if let Some((_, reason)) = obstacles.into_iter().find(|it| it.0) {
+    if let Some(reason) = against_hosts(&caller).await? {
         return match asked.action {
             UnitAction::Inspect => {
                 Ok(Json(UnitReport { unavailable: Some(reason.to_owned()), hosts: Vec::new() }))
@@ -122,6 +117,39 @@ pub(super) async fn units(caller: Caller, Sent(asked): Sent<UnitRequest>) -> Ans
     let request = serde_json::to_string(&asked).map_err(failed)?;
     let report = run(caller, vec!["internal".to_owned(), "unit".to_owned(), request]).await?;
     Ok(Json(serde_json::from_slice(&report).map_err(failed)?))
+}
+
+/// Why the caller may not inspect or change the hosts.
+async fn against_hosts(caller: &Caller) -> Answer<Option<&'static str>> {
+    let Json(rights) = rights::rights(caller.clone()).await?;
+    let obstacles = [
+        (!rights.write_all, "that needs write permission for all of /cib"),
+        (caller.context.engine.is_none(), "that is not possible on a remote node"),
+        (caller.context.paths.socket != platform::Paths::system().socket, "these nodes share one machine"),
+    ];
+    Ok(obstacles.into_iter().find(|it| it.0).map(|it| it.1))
+}
+
+/// Has hosts do a step of `systole database`. Only that command should use it: the body may change with each release.
+#[utoipa::path(post, path = "/v1/database", request_body = Object,
+    responses((status = 200, body = Vec<Object>), (status = 403, body = Problem), (status = 502, body = Problem)))]
+pub(super) async fn database(caller: Caller, Sent(order): Sent<Order>) -> Answer<Json<serde_json::Value>> {
+    if let Some(reason) = against_hosts(&caller).await? {
+        return Err(
+            Problem::new("permission-denied", 4, format!("the hosts cannot be checked: {reason}")).into()
+        );
+    }
+    if !order.job.only_reads() {
+        let (user, nodes) =
+            (caller.client.user.as_deref().unwrap_or("an unknown user"), order.nodes.join(", "));
+        let text = format!("{user} has asked {} to {}", nodes.escape_default(), order.job);
+        caller.context.journal.daemon(Severity::Notice, text);
+    }
+    let arguments =
+        vec!["internal".to_owned(), "database".to_owned(), serde_json::to_string(&order).map_err(failed)?];
+    // a client that disconnects must not leave a step half done
+    let replies = tokio::spawn(run(caller, arguments)).await.map_err(failed)??;
+    Ok(Json(serde_json::from_slice(&replies).map_err(failed)?))
 }
 
 /// Collects the logs, events and configuration of all nodes, as `crm_report` does.

@@ -121,6 +121,9 @@ fn requests_for(host: &Host, method: &str, path: &str) -> Vec<(String, Value)> {
         ("post", "/v1/mask") => post(vec![json!({ "text": "it said S3CR-new" })]),
         ("post", "/v1/notices") => post(vec![json!({ "text": "a notice" })]),
         ("post", "/v1/checks") => post(vec![json!({ "action": "agents", "subjects": ["db", "loud"] })]),
+        ("post", "/v1/database") => {
+            post(vec![json!({ "nodes": ["node1"], "job": { "Discover": { "port": null } } })])
+        }
         ("post", "/v1/units") => post(vec![json!({ "unit": "db", "action": "inspect", "nodes": ["node1"] })]),
         // the archive is compressed: the test of the console's routes looks inside
         ("post", "/v1/report") => post(vec![json!({ "from": 2, "to": 1 })]),

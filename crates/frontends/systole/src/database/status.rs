@@ -1,0 +1,83 @@
+//! `systole database status`.
+
+use change::Configuration;
+use commands::{Problem, Session, health, plain};
+use postgresql_types::Commits;
+use serde_json::{Value, json};
+use view::health::database::Database;
+use view::health::{Health, Service};
+use view::why::{Manager, Obstacle, Readiness, obstacles_as_json, readiness_as_json};
+
+use crate::format::Format;
+
+pub(super) fn show(format: &Format) -> Result<(), Problem> {
+    let mut session = Session::open(None)?;
+    let configuration = Configuration::new(session.cib()?);
+    let health = health::assess(&configuration, health::live(&mut session).as_ref());
+    let all = Vec::from_iter(health.services.iter().filter_map(|it| Some((it, it.database.as_ref()?))));
+    let place = |service: &Service| {
+        let parameter = |id: &str, name| configuration.parameter(configuration.resource(id)?, name);
+        (
+            parameter(&format!("{}-address", service.id), "ip"),
+            parameter(&service.id, "port").and_then(|it| it.parse::<u16>().ok()),
+        )
+    };
+    if format.is_json() {
+        let json = |(service, database): &(&Service, &Database)| {
+            let (mut json, (address, port)) = (database.json(), place(service));
+            (json["name"], json["state"]) = (json!(service.id), json!(service.state.name()));
+            (json["address"], json["port"]) = (json!(address), json!(port));
+            json["obstacles"] = json!(obstacles_as_json(&service.obstacles, Manager::Systole));
+            json["failover"] = readiness_as_json(&service.failover, Manager::Systole);
+            json
+        };
+        println!("{:#}", Value::from_iter(all.iter().map(json)));
+    } else if all.is_empty() {
+        println!("There is no replicated database: 'systole database add' makes one.");
+    } else {
+        let texts = all.iter().map(|(service, database)| text(&health, service, database, place(service).0));
+        print!("{}", Vec::from_iter(texts).join("\n"));
+    }
+    Ok(())
+}
+
+fn text(health: &Health, service: &Service, database: &Database, address: Option<String>) -> String {
+    let at = address.map(|it| format!(" at {}", plain(&it))).unwrap_or_default();
+    let mut lines = vec![format!("{}{at}: {}", service.id, service.state.name())];
+    lines.extend(health.facts.stale.iter().map(|it| format!("  {}", it.sentence())));
+    let width = database.members.iter().map(|it| it.node.len()).max().unwrap_or(0);
+    for member in &database.members {
+        let role = member.role.map_or("-", |_| if member.is_primary() { "primary" } else { "standby" });
+        let state = if member.is_primary() && member.state() == "primary" {
+            String::new()
+        } else {
+            member.describe()
+        };
+        let lag =
+            if member.streams() && !state.contains("behind") { ", less than 16 MiB behind" } else { "" };
+        lines.push(format!("  {:width$}  {role:7}  {state}{lag}", plain(&member.node)).trim_end().to_owned());
+    }
+    lines.extend(database.commits().map(|commits| match commits {
+        Commits::Replicated => {
+            format!("Commits: on at least {} of {} copies", database.majority(), database.members.len())
+        }
+        Commits::OneCopy => "Commits: only on the primary".to_owned(),
+        Commits::Blocked => "Commits: blocked".to_owned(),
+    }));
+    let list = |all: &[Obstacle]| {
+        String::from_iter(all.iter().map(|it| {
+            format!("\n  * {}\n    -> {}", plain(&it.sentence()), plain(&it.cause.advice(Manager::Systole)))
+        }))
+    };
+    lines.extend(match &service.failover {
+        Readiness::Ready => Some("Failover: possible".to_owned()),
+        Readiness::Blocked(all) => Some(format!("Failover: not possible{}", list(all))),
+        Readiness::Unknown(all) => Some(format!("Failover: unknown{}", list(all))),
+        Readiness::NotApplicable | Readiness::Bound(_) => None,
+    });
+    let others = Vec::from_iter(
+        service.obstacles.iter().filter(|it| !service.failover.obstacles().contains(it)).cloned(),
+    );
+    lines.extend((!others.is_empty()).then(|| format!("Problems:{}", list(&others))));
+    lines.join("\n") + "\n"
+}

@@ -1,0 +1,163 @@
+//! Everything that `systole database add` checks before it changes anything.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cib::rule::RuleInput;
+use commands::drain::mark::is_standby;
+use commands::watch::Snapshot;
+use commands::{Problem, Session, clock};
+use postgresql_types::jobs::{Checked, Job, Origin, Outcome};
+use postgresql_types::{Database, Member};
+use view::why::FenceTrouble;
+
+use super::{hosts, refusal};
+
+pub struct Survey {
+    pub origin: Origin,
+    /// By node.
+    pub hosts: BTreeMap<String, Checked>,
+}
+
+/// The error that lists these reasons, if there are any.
+pub fn refuse(reasons: Vec<String>) -> Result<(), Problem> {
+    if reasons.is_empty() {
+        Ok(())
+    } else {
+        Err(refusal(Vec::from_iter(reasons.iter().map(|it| commands::plain(it))).join("\n")))
+    }
+}
+
+/// What speaks against a database on these nodes.
+pub fn of_cluster(now: &Snapshot, nodes: &[String]) -> Vec<String> {
+    let options = now.cib.cluster_options(&RuleInput::at(clock::now())).options;
+    let facts = commands::health::facts(&now.configuration, &now.cib, Some(&now.live));
+    let is_on = |name| {
+        change::value_of(&change::properties::of_all_sets(&now.configuration), name)
+            .is_some_and(|it| cib::value::is_true(Some(it)))
+    };
+    let general = [
+        (!now.live.quorate, "the cluster has no quorum"),
+        (
+            is_on("maintenance-mode") || is_on("stop-all-resources"),
+            "the cluster is in maintenance, or stops all resources",
+        ),
+        (
+            !options.fencing_enabled,
+            "fencing is disabled, so two primaries could run: set it up with 'systole fence setup'",
+        ),
+    ];
+    let of_node = |node: &String| match facts.fencing.get(node) {
+        _ if now.live.members.iter().all(|it| it.name != *node) => {
+            Some(format!("'{node}' is not a cluster node"))
+        }
+        _ if !now.is_online(node) => {
+            Some(format!("{node} is offline: start it, or leave it out with --nodes"))
+        }
+        _ if is_standby(&now.configuration, node) => {
+            Some(format!("{node} is in standby: put it into service first"))
+        }
+        Some(FenceTrouble::Impossible { .. }) if options.fencing_enabled => Some(format!(
+            "{node} cannot be fenced, so two primaries could run: set that up with 'systole fence setup'"
+        )),
+        _ => None,
+    };
+    general
+        .into_iter()
+        .filter(|it| it.0)
+        .map(|it| it.1.to_owned())
+        .chain(nodes.iter().filter_map(of_node))
+        .collect()
+}
+
+impl Survey {
+    /// `first` has the data.
+    pub fn take(
+        session: &mut Session,
+        first: &str,
+        nodes: &[String],
+        port: Option<u16>,
+    ) -> Result<Survey, Problem> {
+        let Some((_, Outcome::Origin(origin))) =
+            hosts::all(session, &[first.to_owned()], Job::Discover { port })?.pop()
+        else {
+            return Err(refusal(format!("{first} has not described its server")));
+        };
+        let job = Job::Check {
+            origin: (*origin).clone(),
+            first: first.to_owned(),
+            is_first: false,
+            hosts: Vec::new(),
+        };
+        let mut survey = Survey { origin: *origin, hosts: BTreeMap::new() };
+        for reply in hosts::ask(session, nodes, job)? {
+            let checked = match reply.outcome {
+                Ok(Outcome::Checked(checked)) => checked,
+                other => Checked { errors: Vec::from_iter(other.err()), ..Checked::default() },
+            };
+            survey.hosts.insert(reply.node, checked);
+        }
+        survey.hosts.entry(first.to_owned()).or_default().errors.extend(survey.origin.errors.iter().cloned());
+        Ok(survey)
+    }
+
+    /// `replaced`: the nodes whose user data may be set aside.
+    pub fn obstacles(&self, replaced: &[String]) -> Vec<String> {
+        let of_host = |(node, checked): (&String, &Checked)| {
+            let place =
+                checked.instance.as_ref().filter(|_| checked.has_user_data && !replaced.contains(node));
+            let data = place.map(|it| {
+                format!(
+                    "{} has user data. To set that aside and copy this host's instead, add --replace {node}",
+                    it.display()
+                )
+            });
+            Vec::from_iter(checked.errors.iter().cloned().chain(data).map(|it| format!("on {node}: {it}")))
+        };
+        self.hosts.iter().flat_map(of_host).collect()
+    }
+
+    /// A resource that already runs this server would fight with the new one.
+    pub fn rival(&self, configuration: &change::Configuration) -> Option<String> {
+        let layout = &self.origin.layout;
+        let is_rival = |it: &xml::NodeId| {
+            let (agent, unit) = (configuration.agent(*it), layout.unit.as_deref().unwrap_or_default());
+            let has_data = |name| {
+                configuration
+                    .parameter(*it, name)
+                    .is_some_and(|it| std::path::Path::new(&it) == layout.datadir)
+            };
+            configuration.name(*it) == "primitive"
+                && (agent.class != "ocf"
+                    && [unit.trim_end_matches(".service"), "postgresql"]
+                        .contains(&agent.kind.trim_end_matches(".service"))
+                    || has_data("datadir")
+                    || has_data("pgdata"))
+        };
+        let id = configuration.resources().into_iter().find(is_rival).map(|it| configuration.id(it))?;
+        Some(format!(
+            "the resource {id} runs this server already: remove it, start the server with systemctl, and run this command again"
+        ))
+    }
+
+    /// The members have the addresses at which the others reach them.
+    pub fn database(&self, resource: &str, nodes: &[String]) -> Result<Database, Problem> {
+        let member = |name: &String| {
+            let address = self.hosts.values().find_map(|it| it.routes.get(name)).map(|it| it.to.clone());
+            Member { name: name.clone(), address: address.unwrap_or_default() }
+        };
+        let (id, layout) = (self.origin.id.clone(), self.origin.layout.clone());
+        let database = Database {
+            resource: resource.to_owned(),
+            id,
+            members: nodes.iter().map(member).collect(),
+            layout,
+        };
+        database.check().map(|()| database).map_err(refusal)
+    }
+
+    /// The addresses from which the members connect.
+    pub fn sources(&self) -> Vec<String> {
+        let routes = self.hosts.values().flat_map(|it| it.routes.values());
+        BTreeSet::from_iter(routes.map(|it| it.from.clone())).into_iter().collect()
+    }
+}

@@ -1,0 +1,51 @@
+//! `systole service move` for a database.
+
+use change::Configuration;
+use change::moves::{Way, Wish};
+use commands::{Problem, Session, copies};
+
+use super::{check_member, find, refusal, state, unchanged};
+
+/// Longer than the timeouts of a demotion and a promotion.
+const TIMEOUT: u32 = 700;
+
+/// Without a node, the scheduler chooses among the standbys.
+pub fn switch_over(session: &mut Session, id: &str, target: Option<&str>) -> Result<(), Problem> {
+    let mut watch = crate::service::watch(session, TIMEOUT);
+    let now = watch.until(|_| Ok(None))?;
+    let database = find(&now.configuration, Some(id))?;
+    target.iter().try_for_each(|it| check_member(&database, it))?;
+    let before = state(&now, &database)?;
+    let no_primary = || unchanged(refusal(format!("{id} has no primary: 'systole why {id}' shows why")));
+    let primary = before.primary().ok_or_else(no_primary)?.node.clone();
+    if target == Some(&primary) {
+        println!("The primary of {id} is on {primary} already.");
+        return Ok(());
+    }
+    let candidates =
+        before.members.iter().filter(|it| !it.is_primary() && target.is_none_or(|node| it.node == node));
+    if !candidates.clone().any(|it| it.streams()) {
+        let states =
+            Vec::from_iter(candidates.map(|it| format!("{} is {}", it.node, it.describe()))).join("; ");
+        return Err(unchanged(refusal(format!("only a standby that streams can take over, and {states}"))));
+    }
+    let (way, node) = target.map_or((Way::Ban, primary.clone()), |node| (Way::Prefer, node.to_owned()));
+    let wish = Wish { way, resource: super::clone_of(&now, &database), node, promoted: true, until: None };
+    eprintln!("Switching {id} over...");
+    watch.session.edit("systole", |it: &mut Configuration| Ok::<_, Problem>(wish.write_temporary(it)))?;
+    if copies::are_used() {
+        return Ok(());
+    }
+    let now = watch.idle()?;
+    match state(&now, &database)?.primary().map(|it| &*it.node) {
+        Some(node) if node != primary && target.is_none_or(|it| it == node) => {
+            println!("The primary of {id} is on {node}.")
+        }
+        other => {
+            let place = other
+                .map_or_else(|| "has no primary".to_owned(), |node| format!("has its primary on {node}"));
+            return Err(refusal(format!("{id} {place}: 'systole why {id}' shows why")));
+        }
+    }
+    Ok(())
+}
