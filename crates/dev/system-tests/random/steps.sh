@@ -1,42 +1,23 @@
 # shellcheck shell=bash
 # What the random test does on a node.
 
-DATA=/var/lib/postgresql/15/main
-
 stop_node() { systemctl stop pacemaker corosync; }
 
-# start_node now|patiently: starts the cluster as the PostgreSQL guide says. With 'patiently', it fails if this was a primary that has
-# crashed, and the other nodes may still promote a standby.
 start_node() {
     exec 8>/run/start-node.lock
     flock 8
     [ "$(dpkg --audit | wc -l)" = 0 ] || reinstall_manager
-    local state
-    state=$(/usr/lib/postgresql/15/bin/pg_controldata $DATA | sed -n 's/^Database cluster state: *//p') || state=damaged
-    if [[ $state == 'shut down'* || $state != damaged && -e $DATA/backup_label ]] || pgrep -x postgres || systemctl is-active pacemaker; then
-        systemctl start corosync pacemaker
-    elif has_primary; then
-        rebuild
-    elif [[ $state == damaged || $state == 'in production' && $1 == patiently ]]; then
-        return 1
-    else
-        # the observer does not count this server: it has no address and no standby
-        touch /run/repairing
-        trap 'rm /run/repairing' EXIT
-        bash -e /root/recover
-    fi
+    systemctl start corosync pacemaker
 }
 
-has_primary() { timeout 1 bash -c ": </dev/tcp/$ADDRESS/5432" && [ "$(sql postgresql 'SELECT pg_is_in_recovery()')" = f ]; }
-
-rebuild() {
-    rm -rf "${DATA%/*}"/old-*
-    mkdir -p $DATA
-    bash -e /root/rebuild
+# The standbys that stream from the primary, and could take over.
+streaming() {
+    local node wanted='streaming votes'
+    [ "$1" != 2 ] || wanted+=' stands-alone'
+    for node in $(sql postgresql "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' AND application_name LIKE 'node%'"); do
+        [[ $(report "$node") != *"\"$wanted\""* ]] || echo "$node"
+    done
 }
-
-# The standbys that stream from the primary.
-streaming() { sql postgresql "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'"; }
 
 reinstall_manager() { if [ "$PEER" = systole ]; then reinstall_package; else dpkg -i /var/cache/apt/archives/pacemaker_*.deb; fi; }
 

@@ -168,12 +168,10 @@ impl<'a> Driver<'a> {
         let (kind, line, repairs): (Kind, &str, fn(Kind) -> bool) = match deed {
             Deed::Stop => (Kind::Stop, "stop_node", |_| false),
             Deed::Detach => (Kind::Detach, "stop_node", |_| false),
-            Deed::Restart => (Kind::Stop, "stop_node; start_node patiently", Kind::ends_manager),
-            Deed::DeleteCib => (
-                Kind::Stop,
-                "stop_node; rm -f /var/lib/pacemaker/cib/*; start_node patiently",
-                Kind::ends_manager,
-            ),
+            Deed::Restart => (Kind::Stop, "stop_node; start_node", Kind::ends_manager),
+            Deed::DeleteCib => {
+                (Kind::Stop, "stop_node; rm -f /var/lib/pacemaker/cib/*; start_node", Kind::ends_manager)
+            }
             Deed::Reboot => {
                 self.rebooting.insert(node.to_owned());
                 (Kind::Stop, "systemctl poweroff --no-block", |_| false)
@@ -186,7 +184,7 @@ impl<'a> Driver<'a> {
                 let pid = if *deed == Deed::KillDaemon { "decider_pid" } else { "supervisor_pid" };
                 return self.launch(node, &format!("kill_process \"$({pid})\""), |_| false);
             }
-            Deed::Start => return self.start(node, self.contact("").is_some()),
+            Deed::Start => return self.start(node),
             Deed::Standby => return self.request(Kind::Standby, on, &format!("crm_standby -N {node} -v on")),
             Deed::Drain => {
                 return self.request(Kind::Standby, on, &format!("systole drain --timeout 60 {node}"));
@@ -262,14 +260,9 @@ impl<'a> Driver<'a> {
         self.launch(&contact, line, |_| false)
     }
 
-    /// `is_patient`: see `start_node` in `random/steps.sh`.
-    pub fn start(&mut self, node: &str, is_patient: bool) -> io::Result<()> {
+    pub fn start(&mut self, node: &str) -> io::Result<()> {
         self.note(Kind::Start, Some(node));
-        self.launch(
-            node,
-            if is_patient { "start_node patiently" } else { "start_node now" },
-            Kind::ends_manager,
-        )
+        self.launch(node, "start_node", Kind::ends_manager)
     }
 
     fn set_timer(&mut self, time: Duration, node: &str, timer: Timer) {
@@ -371,9 +364,8 @@ impl<'a> Driver<'a> {
             let soon = self.timers.extract_if(.., |it| is_boot(&it.2) && it.0 <= now() + 2000);
             let boots = Vec::from_iter(due.into_iter().filter(|it| is_boot(&it.2)).chain(soon));
             self.boot(&Vec::from_iter(boots.iter().map(|it| it.1.clone())))?;
-            let is_patient = self.contact("").is_some();
             for (_, node, _) in boots.iter().filter(|it| it.2 == Timer::Boot { starts_cluster: true }) {
-                self.start(node, is_patient)?;
+                self.start(node)?;
             }
         }
         Ok(())

@@ -43,7 +43,7 @@ impl Observer {
             limit: 1,
             noticed_within: Some(seconds * 1000),
             sees_hangs: id == "db",
-            hang_timeout: if id == "db" { 30_000 } else { 0 },
+            hang_timeout: if id == "db" { 20_000 } else { 0 },
             ..Service::default()
         };
         Observer::of(nodes, SERVICES.map(service).into())
@@ -139,15 +139,15 @@ pub fn census(first: &Path) -> Vec<Sighting<'static>> {
     for (service, address) in [("web-address", "192.168.0.121"), ("db-address", "192.168.0.120")] {
         seen.extend(has_address(first, address).then(|| (service, false, String::new())));
     }
-    let data = "var/lib/postgresql/15/main";
-    // looked at before and after the server: a demotion restarts it as a standby, and a host without power has no files
-    let is_standby = || root.join(data).join("standby.signal").exists();
-    let is_repaired = || root.join("run/repairing").exists();
-    let (was_standby, was_repaired) = (is_standby(), is_repaired());
-    let server = || process(&format!("{data}/postmaster.pid"), "postgres");
-    if let Some(pid) = server().filter(|_| !was_repaired && !is_repaired()) {
-        let is_primary = !was_standby && !is_standby() && server().as_ref() == Some(&pid);
-        seen.extend(is_primary.then(|| ("db", false, pid.clone())));
+    if let Some(pid) = process("var/lib/postgresql/15/main/postmaster.pid", "postgres") {
+        // only a primary has this process
+        let is_writer = |child: &str| {
+            fs::read(root.join(format!("proc/{child}/cmdline")))
+                .is_ok_and(|it| String::from_utf8_lossy(&it).contains("walwriter"))
+        };
+        let children =
+            fs::read_to_string(root.join(format!("proc/{pid}/task/{pid}/children"))).unwrap_or_default();
+        seen.extend(children.split_whitespace().any(is_writer).then(|| ("db", false, pid.clone())));
         seen.push(("db", true, pid));
     }
     seen

@@ -15,9 +15,6 @@ const ROUNDS: usize = 4;
 /// For each wait. No step is judged by its speed.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// A standby that does not stream after this time has to be rebuilt.
-const CATCH_UP: Duration = Duration::from_secs(12);
-
 /// A service that an idle cluster has not started after this time needs a person. It covers the monitor intervals.
 const LAST_CHANCE: Duration = Duration::from_secs(30);
 
@@ -81,12 +78,8 @@ impl Driver<'_> {
                 return Ok(Ok(()));
             }
             problem = format!("{lagging:?} did not replicate");
-            // one at a time, which keeps the quorum
-            for node in lagging {
-                self.open(Kind::Stop, Some(&node), None);
-                self.note(Kind::Start, Some(&node));
-                self.launch(&node, "stop_node; rebuild", Kind::ends_manager)?;
-                self.await_idle(PATIENCE)?;
+            if self.idle_nodes().is_some_and(|it| it == self.nodes) {
+                break;
             }
         }
         Ok(Err(problem))
@@ -125,7 +118,7 @@ impl Driver<'_> {
     fn start_nodes(&mut self) -> io::Result<bool> {
         self.boot(&self.nodes.clone())?;
         let stopped = Vec::from_iter(self.states().into_iter().filter(|it| it.1.trim() == "stopped"));
-        stopped.iter().try_for_each(|(node, _)| self.start(node, false))?;
+        stopped.iter().try_for_each(|(node, _)| self.start(node))?;
         Ok(!stopped.is_empty())
     }
 
@@ -134,29 +127,12 @@ impl Driver<'_> {
         truth.services.iter().filter(|it| it.hosts_at(now()).is_empty()).map(|it| it.id.clone()).collect()
     }
 
-    /// Waits until all standbys stream and have a score. Returns those that do not stream.
+    /// Returns the standbys that the agent has not brought back in time.
     fn await_standbys(&mut self) -> io::Result<Vec<String>> {
-        let lagging = self.await_streaming()?;
-        if !lagging.is_empty() {
-            return Ok(lagging);
-        }
-        let scored = format!(
-            "crm_mon -1A | grep -cE 'master-db\\s*: (1001|1000|9[0-9]0)\\b' | grep -x {}",
-            self.nodes.len()
-        );
-        if self.wait(LAST_CHANCE, |driver| !driver.ask(&driver.dc, &scored).is_empty() || driver.pause())? {
-            return Ok(Vec::new());
-        }
-        // a standby that cannot replicate may have streamed for a moment
-        self.await_streaming()
-    }
-
-    /// Returns the standbys that do not stream in time.
-    fn await_streaming(&mut self) -> io::Result<Vec<String>> {
         let mut lagging = Vec::new();
-        self.wait(CATCH_UP, |driver| {
-            let (primary, streaming) =
-                (driver.resolve("db"), driver.ask(&driver.dc, "streaming || { sleep 0.5; false; }"));
+        let ask = format!("streaming {} || {{ sleep 0.5; false; }}", self.nodes.len());
+        self.wait(PATIENCE, |driver| {
+            let (primary, streaming) = (driver.resolve("db"), driver.ask(&driver.dc, &ask));
             lagging = driver.nodes.clone();
             lagging.retain(|node| !primary.contains(node) && streaming.lines().all(|it| it != node));
             lagging.is_empty() || driver.pause()

@@ -34,19 +34,12 @@ fn script(manager: Manager, nodes: usize) -> io::Result<Script> {
     for (old, new) in [
         ("node2,node3$", format!("{}$", names[1..].join(","))),
         ("node1 node2 node3", names.join(" ")),
-        (r#""node1", "node2", "node3""#, format!(r#""{}""#, names.join(r#"", ""#))),
-        ("pcmk_host_map=\"node1:1;node2:2;node3:3\"", format!("pcmk_host_list={}", names.join(","))),
-        (" --start ", format!(" totem token={TOKEN} --start ")),
-        // the hosts' disks are in memory
-        ("wal_keep_size = 1GB", "wal_keep_size = 128MB".to_owned()),
+        ("=TOKEN", format!("={TOKEN}")),
     ] {
         if !text.contains(old) {
-            return Err(io::Error::other(format!("the PostgreSQL guide no longer has '{old}'")));
+            return Err(io::Error::other(format!("the random test's setup no longer has '{old}'")));
         }
         text = text.replace(old, &new);
-    }
-    if nodes == 2 {
-        text += &guide::load(&cluster::folder().join("random/two-nodes.part"))?;
     }
     Script::parse(&text)
 }
