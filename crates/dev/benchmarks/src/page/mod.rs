@@ -19,11 +19,12 @@ const WEB: [(&str, &str); 4] = [
     (PACEMAKER, "Pacemaker, defaults"),
 ];
 
-const POSTGRESQL: [(&str, &str); 4] = [
-    ("default", "Systole, defaults"),
-    ("recommended", "recommended"),
-    (PACEMAKER, PACEMAKER),
-    ("Patroni", "Patroni"),
+const POSTGRESQL: [(&str, &str); 5] = [
+    ("default", "Systole"),
+    ("early", "with early fencing"),
+    (PACEMAKER, "PAF under Pacemaker"),
+    ("Patroni", "Patroni, defaults"),
+    ("tuned", "Patroni, shortest timeouts"),
 ];
 
 const SCENARIOS: [&str; 5] = ["cold-start", "standby", "hundred", "idle", "slow-stop"];
@@ -61,9 +62,9 @@ pub fn run(root: &Path) -> Result<bool, String> {
     fs::read(program::binary(root)?).map_err(|error| format!("the program: {error}"))?.hash(&mut hasher);
     let folder = program::target(root).join(format!("figures/{:016x}", hasher.finish()));
     let part = |name: &str, measure: &dyn Fn() -> Measured| once(&folder.join(name), measure);
-    let client = |test: &str| part(test, &|| outage::figures(root, &format!("machines::{test}")));
-    let web = client("first-outage");
-    let database = [client("postgresql-downtime"), client("patroni-outage")];
+    let client = |test: &str| part(test, &|| outage::figures(root, test));
+    let web = client("machines::first-outage");
+    let database = ["database::downtime", "machines::paf-downtime", "machines::patroni-outage"].map(client);
     let manager = [
         part("lab", &|| lab::figures(root, &SCENARIOS, &LAB)),
         part("scheduler", &|| bench::scheduler_figures(root)),
