@@ -1,12 +1,15 @@
 # shellcheck shell=bash
 # The database clusters. Their clients run on node4.
 
-ADDRESS=192.168.0.120
+ADDRESS=192.168.0.120 CONNECT_SECONDS=0.2 SILENT_SECONDS=1
+[ "$HOSTS" != vms ] || ADDRESS=10.88.2.120 CONNECT_SECONDS=10 SILENT_SECONDS=20
+PGPORT=5432
+[ ! -e "$SHARED/port" ] || PGPORT=$(<"$SHARED/port")
 
 # postgresql [HOST], galera [HOST]: runs the SQL on standard input, and exits at the first error.
 postgresql() {
-    local options='sslmode=disable connect_timeout=10 tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1'
-    exec /usr/lib/postgresql/15/bin/psql -XAtq -v ON_ERROR_STOP=1 "host=${1:-$ADDRESS} dbname=postgres user=app password=secret $options"
+    local options="sslmode=disable connect_timeout=10 tcp_user_timeout=${SILENT_SECONDS}000 keepalives_idle=1 keepalives_interval=1"
+    exec /usr/lib/postgresql/*/bin/psql -XAtq -v ON_ERROR_STOP=1 "host=${1:-$ADDRESS} port=$PGPORT dbname=postgres user=app password=secret $options"
 }
 galera() { exec mariadb -nNB --skip-reconnect --skip-ssl --connect-timeout=10 -h "${1:-$ADDRESS}" -uapp -psecret app; }
 
@@ -24,13 +27,13 @@ galera_records() {
 
 # writer DATABASE [HOST]: a client for the directive 'writes'. It keeps its connection, and answers after the commit has returned.
 writer() {
-    local number answer pid='' port=5432 statement='SELECT add_record(N);' pipes
+    local number answer pid='' port=$PGPORT statement='SELECT add_record(N);' pipes
     if [ "$1" = galera ]; then port=3306 statement="INSERT INTO records VALUES (N); SELECT concat('ok ', host_name());"; fi
     pipes=$(mktemp -d)
     trap '' PIPE
     while read -r number; do
         # short attempts, so that TCP's backoff does not count as downtime
-        if [ -z "$pid" ] && timeout 0.2 bash -c ": </dev/tcp/${2:-$ADDRESS}/$port"; then
+        if [ -z "$pid" ] && timeout $CONNECT_SECONDS bash -c ": </dev/tcp/${2:-$ADDRESS}/$port"; then
             rm -f "$pipes"/{in,out}
             mkfifo "$pipes"/{in,out}
             "$@" <"$pipes/in" >"$pipes/out" &
@@ -68,7 +71,7 @@ unblock() { iptables -F; }
 mark_boot() { touch /run/same-boot; }
 has_rebooted() { test ! -e /run/same-boot && systemctl is-active multi-user.target; }
 
-postmaster() { head -1 /var/lib/postgresql/15/main/postmaster.pid; }
+postmaster() { head -1 /var/lib/postgresql/*/main/postmaster.pid; }
 
 # After 'mark_services', 'services_undisturbed' fails if the host or PostgreSQL has restarted, or an address was added or removed.
 mark_services() {

@@ -133,6 +133,7 @@ name_roles() {
 show_state() {
     set +e
     timeout 20 crm_mon -1 -r -f | head -60
+    tail -n "${LOG_LINES:-25}" /var/log/postgresql/*.log 2>/dev/null | cut -c 1-220
     if has_systemd; then journalctl -b -o cat --no-pager -n "${LOG_LINES:-60}"; return; fi
     local logs=("$LOG")
     [ "$HOSTS" = processes ] || logs+=(/var/log/{pacemaker,corosync}/console)

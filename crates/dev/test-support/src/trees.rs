@@ -95,14 +95,14 @@ fn lock(tree: &Path) -> io::Result<fs::File> {
 fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
     let wanted = match kind {
         Kind::Fresh => format!("{STORE}{NEIGHBOURS}\n"),
-        Kind::Debian13 => format!("{STORE}{NEIGHBOURS}\niptables\n"),
+        Kind::Debian13 => format!("{STORE}{NEIGHBOURS}\niptables\npostgresql\n"),
         Kind::Pacemaker => format!("{STORE}{NEIGHBOURS}\n{CLIENTS}{MONITORING}"),
         Kind::PacemakerOf(suite) => {
             let more = if suite == "trixie" { MONITORING } else { "" };
             format!("--reinstall pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs\n{more}")
         }
         // the rest was copied with the fresh tree
-        Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\n".to_owned(),
+        Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\npgbackrest\n".to_owned(),
         Kind::Database(_) => "resource-agents-paf iptables\n".to_owned(),
         Kind::Services => SERVICES.to_owned(),
     };

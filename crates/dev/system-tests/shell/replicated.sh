@@ -1,0 +1,134 @@
+# shellcheck shell=bash
+# The clusters of 'systole database'. The resource is called db. These functions also work under Pacemaker.
+
+bindir() { echo /usr/lib/postgresql/*/bin; }
+datadir() { echo /var/lib/postgresql/*/main; }
+server_log() { cat /var/log/postgresql/*.log; }
+
+# own_sql STATEMENT...: as the superuser of this host's server. A commit does not wait for standbys.
+own_sql() {
+    (cd / && PGOPTIONS=-csynchronous_commit=local runuser -u postgres -- "$(bindir)/psql" -p "$PGPORT" -XAtq -v ON_ERROR_STOP=1 "${@/#/-c}")
+}
+
+# What an administrator has before the cluster: a table, a user and a rule for the clients. The disks are in memory, so little WAL is kept.
+create_application() {
+    echo 'host all app samenet scram-sha-256' | tee -a /etc/postgresql/*/main/pg_hba.conf
+    echo 'wal_keep_size = 128MB' >"$(echo /etc/postgresql/*/main)/conf.d/tests.conf"
+    await own_sql 'SELECT pg_reload_conf()'
+    own_sql "CREATE USER app SUPERUSER PASSWORD 'secret'" 'CREATE TABLE records (number bigint PRIMARY KEY)' \
+        "CREATE FUNCTION host_name() RETURNS text RETURN rtrim(pg_read_file('/etc/hostname'), E'\\n')" \
+        "CREATE FUNCTION add_record(n bigint) RETURNS text LANGUAGE plpgsql AS \$\$ BEGIN
+            IF pg_is_in_recovery() THEN RETURN 'standby'; END IF;
+            INSERT INTO records VALUES (n);
+            RETURN 'ok ' || host_name();
+        END \$\$"
+}
+
+# write_wal MIB: commits that no standby has to acknowledge.
+write_wal() { own_sql "SELECT count(pg_logical_emit_message(true, 'filler', repeat('x', 1 << 20))) FROM generate_series(1, $1)"; }
+
+# report NODE: what the agent has published there.
+report() { attrd_updater -n postgresql-db -N "$1" -Q; }
+
+# is_whole COUNT: that many copies work, and a failover would be allowed. The primary becomes 'old', and the others 'next' and 'third'.
+is_whole() {
+    local all primary streaming='streaming votes'
+    [ "$1" != 2 ] || streaming+=' stands-alone'
+    all=$(attrd_updater -n postgresql-db -QA)
+    echo "$all"
+    test "$(grep -c "value=\"$streaming\"" <<<"$all")" = $(($1 - 1))
+    primary=$(grep -oP 'host="\K[^"]+(?=" value="primary votes commits=replicated")' <<<"$all")
+    test "$(sql postgresql "SELECT host_name(), count(*) FROM pg_stat_replication WHERE state = 'streaming'")" = "$primary|$(($1 - 1))"
+    PATIENCE=30 settle
+    name_roles "$primary"
+    [ "$1" != 2 ] || name next "node$((3 - ${primary#node}))"
+}
+
+# common_records COUNT: the records that are on the copies of node1 to nodeCOUNT, once those have replayed what the primary has now.
+common_records() {
+    local lsn number
+    lsn=$(sql postgresql 'SELECT pg_current_wal_flush_lsn()')
+    for ((number = 1; number <= $1; number++)); do
+        await has_replayed "node$number" "$lsn" >&2
+        records postgresql "node$number"
+    done | awk -v count="$1" '++copies[$1] == count'
+}
+has_replayed() { test "$(sql postgresql "SELECT NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '$2'" "$1")" = t; }
+
+# stays_without_primary NODE...: the cluster is idle, and none of these servers is promoted for longer than the agent's monitors take.
+stays_without_primary() {
+    local node
+    for _ in 1 2 3; do
+        settle
+        for node; do test "$(sql postgresql 'SELECT pg_is_in_recovery()' "$node")" = t; done
+        sleep 3
+    done
+    lacks Promoted crm_resource --locate -r db-clone
+}
+
+# hook PROGRAM SCRIPT: runs the script in the place of the program, which it can call as $real. It lasts until 'unhook PROGRAM'.
+hook() {
+    [ -e "$1.real" ] || mv "$1" "$1.real"
+    install /dev/stdin "$1" <<<"#!/bin/bash"$'\n'"real=$1.real"$'\n'"$(declare -f as_root)"$'\n'"$2"
+}
+unhook() { cp -p "$1.real" "$1.new" && "$(ls /usr/bin/mv.real 2>/dev/null || echo mv)" "$1.new" "$1" && rm "$1.real"; }
+
+# In a hook, as_root has the command of the last 'on_request' run once, and waits for it.
+as_root() { [ ! -p /run/request ] || { echo >/run/request && while [ -p /run/request ]; do sleep 0.05; done; }; }
+on_request() {
+    mkfifo -m 666 /run/request
+    systemd-run -q -E SHARED -E TESTS -E HOSTS bash -c ". $TESTS/shell/all.sh; read -r </run/request; $1; rm /run/request"
+}
+
+# at_promotion before|after COMMAND: root runs it on this host, at PostgreSQL's next promotion.
+at_promotion() {
+    on_request "$2"
+    # shellcheck disable=SC2016
+    hook "$(bindir)/psql" 'exec $real "$@" < <(while IFS= read -r line; do
+        [[ $line != *pg_promote* ]] || { [ '"$1"' = before ] || { echo "$line"; line=; sleep 1; }; as_root; }
+        printf "%s\n" "$line"
+    done)'
+}
+lose_power() { use_switch off "$HOSTNAME"; }
+
+# only_promote NODE: until 'promote_anywhere', no other node is promoted. The primary stays where it is.
+only_promote() {
+    local primary
+    primary=$(promoted db-clone)
+    pcs constraint location db-clone rule id=only role=Promoted score=-INFINITY '#uname' ne "$1" and '#uname' ne "$primary"
+}
+promote_anywhere() { pcs constraint rule remove only; }
+
+# The rules of 'block' are in the host's network namespace, which outlasts its power.
+unblock_at_boot() {
+    printf '%s\n' '[Unit]' 'Before=corosync.service' '[Service]' 'Type=oneshot' 'ExecStart=iptables -F' '[Install]' \
+        'WantedBy=multi-user.target' >/etc/systemd/system/unblock.service
+    systemctl enable -q unblock
+}
+
+# Two ways to back up. Neither archives while /run/no-archive exists.
+archive_with() {
+    printf '%s\n' 'archive_mode = on' "archive_command = 'test ! -e /run/no-archive && $1'" >/etc/postgresql/15/main/conf.d/archive.conf
+    [ "$HOSTNAME" != node4 ] || rm /etc/postgresql/15/main/conf.d/archive.conf
+}
+plain_prepare() { archive_with 'test ! -f /shared/archive/%f && cp %p /shared/archive/%f'; }
+plain_backup() { (cd / && runuser -u postgres -- pg_basebackup -c fast -D /shared/archive/base); }
+plain_restore() {
+    cp -a /shared/archive/base restored
+    rm restored/standby.signal
+    touch restored/recovery.signal
+    printf '%s\n' "restore_command = 'cp /shared/archive/%f %p'" "recovery_target_name = good" 'recovery_target_action = promote' \
+        'max_wal_senders = 20' >>restored/postgresql.auto.conf
+}
+pgbackrest_prepare() {
+    apt-get -qq install pgbackrest
+    printf '%s\n' '[global]' repo1-path=/shared/archive repo1-retention-full=2 start-fast=y '[main]' pg1-path=/var/lib/postgresql/15/main \
+        >/etc/pgbackrest.conf
+    archive_with 'pgbackrest --stanza=main archive-push %p'
+    [ "$HOSTNAME" != node1 ] || runuser -u postgres -- pgbackrest --stanza=main stanza-create
+}
+pgbackrest_backup() { runuser -u postgres -- pgbackrest --stanza=main backup; }
+pgbackrest_restore() {
+    runuser -u postgres -- pgbackrest --stanza=main --pg1-path="$PWD/restored" --type=name --target=good --target-action=promote restore
+    echo 'max_wal_senders = 20' >>restored/postgresql.auto.conf
+}
