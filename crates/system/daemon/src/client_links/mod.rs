@@ -3,6 +3,7 @@
 mod damping;
 mod interfaces;
 mod netlink;
+mod peers;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -10,7 +11,7 @@ use std::time::{Duration, Instant};
 use api::Severity;
 use change::Configuration;
 use change::client_link::{Watched, watched};
-use cib::client_link::{DOWN, LINK_PREFIX};
+use cib::client_link::{DOWN, LINK_PREFIX, RETURNING};
 use cluster::checks::Due;
 use cluster::{AttributeUpdate, CibQuery, Client, Reply, Request};
 use tokio::sync::watch;
@@ -18,6 +19,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::api::Context;
 use damping::Damping;
+use peers::Peers;
 
 /// How long it waits for the node.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -25,7 +27,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// How often the attributes are checked while one is set, since an administrator or a rejoin can erase them.
 const RECHECK: Duration = Duration::from_secs(5);
 
-/// How often the links are read if the kernel's notifications are not available.
+/// How often the links are read during a hold-down, or if the kernel's notifications are not available.
 const POLL: Duration = Duration::from_millis(250);
 
 /// Limits the work during a flood of notifications.
@@ -109,7 +111,7 @@ impl Reporter {
             let pauses = [
                 deadline.map(|it| it.saturating_duration_since(Instant::now())),
                 (is_set || !is_published).then_some(RECHECK),
-                (notifications.is_none() && !wanted.is_empty()).then_some(POLL),
+                (self.is_returning() || notifications.is_none() && !wanted.is_empty()).then_some(POLL),
             ];
             let event = async {
                 match &notifications {
@@ -128,12 +130,19 @@ impl Reporter {
         }
     }
 
+    fn is_returning(&self) -> bool {
+        self.links.values().any(|it| it.damping.value() == Some(RETURNING))
+    }
+
     /// Reads the links. Returns when a value may change without a notification.
     async fn update(&mut self, wanted: &[Watched]) -> Option<Instant> {
         self.links.retain(|_, it| wanted.contains(&it.watched));
         if wanted.is_empty() {
             return None;
         }
+        // before the addresses are read, since a move ends before the cluster is idle
+        let peers = if self.is_returning() { Peers::read(&self.context).await } else { None };
+        let peers = peers.unwrap_or_default();
         let host = match agents::worker::run(netlink::read).await {
             Ok(host) => host,
             Err(error) => {
@@ -148,12 +157,13 @@ impl Reporter {
             let Some(interface) = host.interface_for(watched).or_else(known) else { continue };
             let has_carrier = host.has_carrier(&interface);
             let before = self.links.get(&name).and_then(|it| it.damping.value());
+            let role = peers.role(&name, host.has_address(watched.address));
             let link = self.links.entry(name).or_insert_with(|| Link {
                 watched: watched.clone(),
                 interface: String::new(),
                 damping: Damping::new(has_carrier, now),
             });
-            deadlines.extend(link.damping.update(has_carrier, host.has_address(watched.address), now));
+            deadlines.extend(link.damping.update(has_carrier, role, now));
             let is_down = link.damping.value() == Some(DOWN);
             if is_down != (before == Some(DOWN)) {
                 let (severity, state) = if is_down {
