@@ -239,16 +239,19 @@ impl Course {
         now: Clock,
     ) -> Option<Moment> {
         let delay = action.meta("priority_fencing_delay").or(action.meta("priority-fencing-delay"));
+        let fencer = Fencer::of(model, now, &self.equipment);
+        let delay = super::tie_breaker::delay(model, &fencer.devices, node, self.equipment.quorum_delay > 0)
+            .or_else(|| delay.and_then(|it| cib::value::parse_interval(it)));
         let request = Request {
             node,
             operation: action.fence_operation().map_or("reboot", |it| it),
             timeout: model.options.fencing_timeout,
-            delay: Task::of(action).map(|_| delay.and_then(|it| cib::value::parse_interval(it)).unwrap_or(0)),
+            delay: Task::of(action).map(|_| delay.unwrap_or(0)),
         };
         // the cluster does not wait for such a node if it has no device (rule 4.73.10)
         let is_idle_remote =
             || model.nodes.values().any(|it| *it.name == *node && it.is_remote() && it.running.is_empty());
-        match Fencer::of(model, now, &self.equipment).forecast(request) {
+        match fencer.forecast(request) {
             Ok(fencing) => {
                 let time = fencing.time;
                 self.fencings.extend(Task::of(action).map(|_| fencing));

@@ -47,7 +47,7 @@ pub struct Equipment {
 
 /// The means of fencing in one state of the cluster.
 pub(super) struct Fencer {
-    devices: Devices,
+    pub devices: Devices,
     /// Cluster nodes that are online.
     pub members: Vec<String>,
     /// How long a watchdog is waited for; 0 without watchdog fencing.

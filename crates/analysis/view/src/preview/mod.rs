@@ -18,6 +18,7 @@ mod remote;
 #[cfg(test)]
 mod tests;
 mod text;
+mod tie_breaker;
 
 pub use caveats::NO_WATCHDOG;
 pub use course::{Moment, Step, Task};

@@ -225,6 +225,20 @@ fn fencing_the_last_spare_vote_stops_everything() {
 }
 
 #[test]
+fn the_tie_breaker_delays_the_fencing_of_the_node_that_serves() {
+    let delay = |node: &str, quorum_delay| {
+        let mut trial = with_option(fenced_by("n1 n2"), "fencing-tie-breaker", "true");
+        let count = ::quorum::Count { present: 2, needed: 1, expected: 2, ..Default::default() };
+        let equipment = Equipment { quorum_delay, ..Equipment::default() };
+        trial.set_live(::quorum::Votes::counted(["n1", "n2"], count, None), equipment);
+        trial.inject(&Injections { fail: vec![node.to_owned()], ..Injections::default() }).unwrap();
+        trial.finish().fenced[0].delay
+    };
+    // the device itself waits for 30 s
+    assert_eq!([delay("n1", 0), delay("n2", 0), delay("n1", 30_000)], [35_000, 30_000, 30_000]);
+}
+
+#[test]
 fn a_watchdog_timeout_without_watchdogs_ends_the_cluster() {
     let preview = with_option(trial(), "stonith-watchdog-timeout", "10").finish();
     assert!(preview.leaving == ["n1", "n2"] && preview.interrupts(), "{preview:#?}");

@@ -14,6 +14,13 @@ pub const TIE_BREAKER: &str = "fencing-tie-breaker";
 /// Its head start without `priority-fencing-delay`: enough for a usual BMC or power switch to act.
 pub const DEFAULT_HEAD_START: u64 = 5_000;
 
+/// How long the tie-breaker lets a node wait before it fences its peer (rule 4.54.4). `configured`: `priority-fencing-delay`.
+#[must_use]
+pub fn tie_breaker_delay(configured: u64, is_favoured: bool, has_lost_link: bool) -> u64 {
+    let head_start = if configured == 0 { DEFAULT_HEAD_START } else { configured.max(HEAD_START) };
+    head_start * (u64::from(!is_favoured) + 2 * u64::from(has_lost_link))
+}
+
 /// How a race ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Race {

@@ -7,7 +7,7 @@ use cib::client_link::{DOWN, LINK_PREFIX};
 use cib::options::NoQuorumPolicy;
 
 use super::Fencing;
-use super::race::{DEFAULT_HEAD_START, HEAD_START, Race};
+use super::race::{self, Race};
 use crate::context::Context;
 use crate::{AnyNode, NodeId, View};
 
@@ -50,12 +50,8 @@ impl Fencing {
         if has_third_vote || devices_decide || cx.view().hosts.contains(&id) {
             return Some(0);
         }
-        let head_start = match options.priority_fencing_delay {
-            0 => DEFAULT_HEAD_START,
-            configured => configured.max(HEAD_START),
-        };
         let mut attributes = cx.store.attributes().of_node(&cx.config().name);
         let has_lost_link = attributes.any(|(name, _, value)| name.starts_with(LINK_PREFIX) && value == DOWN);
-        Some(head_start * (u64::from(!self.is_favoured) + 2 * u64::from(has_lost_link)))
+        Some(race::tie_breaker_delay(options.priority_fencing_delay, self.is_favoured, has_lost_link))
     }
 }
