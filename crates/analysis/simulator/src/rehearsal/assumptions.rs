@@ -52,10 +52,10 @@ pub(super) fn all(cluster: &Rehearsal, present: Option<&Catalog>) -> Vec<String>
         ),
         (
             world.hosts.len() > 1 && !base.links.addresses.is_empty() && !base.links.is_followed(),
-            "the clients' link works: no address follows its link, so it would stay on a node without a carrier ('systole doctor' offers the rule)",
+            "the clients' link works: its loss is not tested, because no address follows its link (docs/configure/client-network.md)",
         ),
         (
-            !base.links.addresses.is_empty() && !base.links.measured.is_empty(),
+            base.links.is_followed() && !base.links.measured.is_empty(),
             "ping and ethmonitor resources watch the clients' link, and report 0 without it",
         ),
         (

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use cib::client_link::{DOWN, LINK_PREFIX, LOSS_DELAY, is_address_agent, is_connectivity_agent};
+use cib::client_link::{
+    DOWN, GATEWAY_PREFIX, LINK_PREFIX, LOSS_DELAY, is_address_agent, is_connectivity_agent,
+};
 use cib::value::parse_interval;
 use cluster::AttributeUpdate;
 use scheduler::model::Model;
@@ -55,10 +57,15 @@ impl ClientLinks {
         links
     }
 
-    /// Whether the cluster is set up to react to a lost link. Otherwise that loss is not tested, and the verdict stays that of
-    /// earlier releases.
+    /// Whether an address follows its link, or the gateway of `service add`. Otherwise the loss of that link is not tested, and the
+    /// verdict stays that of earlier releases: another ping resource may watch any network.
     pub fn is_followed(&self) -> bool {
-        !self.watched.is_empty() || !self.addresses.is_empty() && !self.measured.is_empty()
+        self.addresses.iter().any(|id| self.follows(id))
+    }
+
+    fn follows(&self, address: &str) -> bool {
+        self.watched.contains(address)
+            || self.measured.iter().any(|(_, name)| name.strip_prefix(GATEWAY_PREFIX) == Some(address))
     }
 }
 
@@ -88,11 +95,10 @@ impl Rehearsal {
         let mut stranded = base.links.addresses.iter().filter(|id| !watch.places.contains_key(*id));
         if outcome.verdict == Verdict::Fails
             && outcome.runs_twice.is_none()
-            && base.links.measured.is_empty()
-            && stranded.all(|id| !base.links.watched.contains(id))
+            && stranded.all(|id| !base.links.follows(id))
         {
             outcome.make_unknown(
-                "this cannot happen if Corosync uses only the same link; otherwise apply the rule that 'systole doctor' offers"
+                "this cannot happen if Corosync uses only the same link; otherwise add the rule of docs/configure/client-network.md"
                     .to_owned(),
             );
         }
@@ -112,7 +118,7 @@ impl Rehearsal {
     pub(super) fn stranded(&self, id: &str) -> Option<String> {
         let place = self.base.catalog.places(&self.world, |it| it == id).remove(id)?;
         let (host, _) = self.unplugged.iter().find(|(host, it)| it == id && place.active.contains(host))?;
-        Some(match self.base.links.watched.contains(id) {
+        Some(match self.base.links.follows(id) {
             true => format!(
                 "{id} stays on {host}: no node with a carrier can take it, or a constraint holds it there"
             ),

@@ -2,15 +2,18 @@
 
 use change::Configuration;
 use change::client_link::{LINK_SCORE, can_follow, watched};
-use cib::client_link::{LINK_PREFIX, is_address_agent, is_connectivity_agent};
+use cib::client_link::{GATEWAY_PREFIX, LINK_PREFIX, is_address_agent, is_connectivity_agent};
 
 use super::{Finding, Severity};
 use crate::why::Remedy;
 
-/// A cluster with a `ping` or `ethmonitor` resource of its own is left alone.
+/// A cluster with a `ping` or `ethmonitor` resource of its own is left alone. One of `service add` watches a single address.
 pub(super) fn offer(configuration: &Configuration) -> Option<Finding> {
     let (all, watched) = (configuration.resources(), watched(configuration));
-    let has_own_agent = all.iter().any(|it| is_connectivity_agent(configuration.attribute(*it, "type")));
+    let has_own_agent = all.iter().any(|it| {
+        is_connectivity_agent(configuration.attribute(*it, "type"))
+            && !configuration.parameter(*it, "name").is_some_and(|name| name.starts_with(GATEWAY_PREFIX))
+    });
     if has_own_agent || configuration.all_node_names().len() < 2 || !can_follow(configuration) {
         return None;
     }
