@@ -1,7 +1,7 @@
 //! Checks that this host reaches the devices that fence the other nodes, with their `monitor` action.
 //!
 //! A BMC has few sessions. So a check is rare, begins only while the cluster is idle, and is killed at the first sign of a fencing.
-//! Every member hears of a fencing before any of them is told to run its agent.
+//! A fencing is announced to all members before one of them runs the fence agent, so no check overlaps with it.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

@@ -196,7 +196,7 @@ impl Checker {
         if is_due {
             self.round(due, false).await;
         }
-        if !orders.is_empty() {
+        if needs_round {
             self.vitals.update().await;
         }
         for order in orders {
