@@ -235,7 +235,9 @@ impl Player<'_, '_> {
         }
         let mut problem = self.problem();
         if problem.is_some() {
-            let line = "pcs resource cleanup; pcs stonith history cleanup; settle; systole verify";
+            // as the status advises: only a cleanup that names a resource ends the warning of its failed start
+            let cleanups = ["", SERVER, ADDRESS].map(|id| format!("pcs resource cleanup {id}")).join("; ");
+            let line = format!("{cleanups}; pcs stonith history cleanup; settle; systole verify");
             self.driver.say(&self.driver.ask(&nodes[0], &format!("{{ {line}; }} 2>&1")));
             let end = now() + PATIENCE.as_secs() * 1000;
             problem = self.problem();
