@@ -149,9 +149,9 @@ fn show(mut source: Source, sections: &Sections, arguments: &Arguments) -> Resul
     paragraphs
         .extend(findings("Risks", &Vec::from_iter(health.risks.iter().filter(|it| !is_listed(it)).cloned())));
     paragraphs.extend(health.facts.complaints.iter().map(|it| warning(&it.text)));
-    let unprobed = view::findings::fencing::unprobed(&health);
+    let standalone = view::findings::standalone(cluster);
     paragraphs
-        .extend(unprobed.map(|it| warning(format!("{}: {}", it.what, it.remedy.command(facts.manager)))));
+        .extend(standalone.map(|it| warning(format!("{}: {}", it.what, it.remedy.command(facts.manager)))));
     paragraphs.extend(list("Remote and guest nodes", view::status::remote::lines(&status)));
     paragraphs.extend(list("Maintenance", crate::maintenance::lines(&configuration)));
     paragraphs.extend(list("Moves and bans", moves.iter().map(|it| move_line(it, &authors)).collect()));

@@ -12,6 +12,9 @@ pub const GUARD: &str = "unit-guard";
 pub const CHECK: &str = "service-check";
 const UPGRADE_WAIT: &str = "package-upgrade-wait";
 
+/// The monitor interval for a unit with a check. Its attempts and the grace period add 14 s until a hung server is killed.
+pub const CHECK_INTERVAL: &str = "1s";
+
 /// Of a primitive of class `systemd`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnitSettings {

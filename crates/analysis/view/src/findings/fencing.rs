@@ -102,7 +102,7 @@ pub(super) fn has_failed(it: &Finding, health: &Health) -> bool {
 }
 
 /// The nodes where an additional probe has failed.
-pub fn unprobed(health: &Health) -> impl Iterator<Item = Finding> {
+pub(super) fn unprobed(health: &Health) -> impl Iterator<Item = Finding> {
     health.facts.unprobed.iter().map(|(node, resources)| {
         let what = format!("{} could not be probed on {node}", resources.join(", "));
         let why = "a start there may fail, and a copy that was started by hand would go unnoticed";

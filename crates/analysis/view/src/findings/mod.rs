@@ -2,8 +2,10 @@
 //! the part about the present, grouped into [`problems`].
 
 mod catalog;
+mod check_interval;
 mod client_links;
 mod configuration;
+mod directories;
 pub mod fencing;
 mod guards;
 mod hosts;
@@ -142,10 +144,15 @@ fn present(cluster: Cluster<'_>) -> Vec<Finding> {
         .into_iter()
         .flatten()
         .chain(fencing::findings(cluster))
-        .chain(fencing::unprobed(cluster.health))
+        .chain(standalone(cluster))
         .collect();
     leftovers::explain(&cluster.health.facts.leftovers, &mut found);
     found
+}
+
+/// The findings about the present that are neither in the health assessment nor about fencing. Each layout of the status has them.
+pub fn standalone(cluster: Cluster<'_>) -> impl Iterator<Item = Finding> {
+    fencing::unprobed(cluster.health)
 }
 
 /// The most severe first. `live` is `None` without Systole's daemon.
@@ -156,9 +163,11 @@ pub fn all(cluster: Cluster<'_>, live: Option<&api::Status>, local: &Local) -> V
     found.extend(hosts::findings(live, local));
     found.extend(live.into_iter().flat_map(|it| timing::findings(cluster, it, local.zone)));
     found.extend(configuration::findings(cluster, local));
-    found.extend(guards::offer(cluster.configuration).filter(|_| cluster.manager() == Manager::Systole));
-    found
-        .extend(client_links::offer(cluster.configuration).filter(|_| cluster.manager() == Manager::Systole));
+    if cluster.manager() == Manager::Systole {
+        found.extend(guards::offer(cluster.configuration));
+        found.extend(client_links::offer(cluster.configuration));
+        found.extend(check_interval::offers(cluster.configuration));
+    }
     for Finding { number, severity, .. } in &found {
         debug_assert!(
             FINDINGS.iter().any(|it| it.0 == *number && it.1.contains(severity)),

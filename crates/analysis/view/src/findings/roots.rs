@@ -116,10 +116,16 @@ pub fn problems(cluster: Cluster<'_>) -> Vec<Problem> {
         super::switches::shared(cluster, |id| members.iter().any(|it| it.subject == resource(id)))
             .map(|(id, first)| (resource(&id), resource(&first))),
     );
+    let directories = members.iter().filter_map(|it| super::directories::parts(&it.finding));
+    let directories = Vec::from_iter(directories.map(|(node, issue)| (node.clone(), issue.clone())));
     let mut groups: BTreeMap<Subject, Vec<Member>> = BTreeMap::new();
     let mut of_service = BTreeMap::new();
-    for it in members {
-        let root = root_subject(&it, &links, health);
+    for mut it in members {
+        let mut root = root_subject(&it, &links, health);
+        let worst = super::directories::worst(&directories, &it.finding).map(|it| Subject::Issue(it.key()));
+        if let Some(worst) = worst.filter(|worst| *worst != it.subject) {
+            (root, it.rank) = (links.get(&worst).cloned().unwrap_or(worst), Rank::State);
+        }
         for id in it.finding.resources.iter().filter(|_| it.finding.number == ACTIVE) {
             of_service.entry(top(health, id)).or_insert_with(|| root.clone());
         }
@@ -267,7 +273,7 @@ fn is_absent(name: &str, health: &Health) -> bool {
 }
 
 /// For each subject, the one that explains its trouble or shares it. They form no cycle: links lead from issues, fencing and nodes
-/// to resources or quorum.
+/// to resources or quorum, and from resources only to the issue of the runtime directory.
 fn links(all: &[Member], health: &Health) -> BTreeMap<Subject, Subject> {
     let failures = all.iter().filter(|it| it.rank == Rank::Failure);
     let failed_on = BTreeSet::from_iter(failures.map(|it| (&it.subject, &it.finding.node)));
@@ -300,6 +306,18 @@ fn links(all: &[Member], health: &Health) -> BTreeMap<Subject, Subject> {
                 if operation == "stop" =>
             {
                 link(Subject::Node(node.clone()), Some(it.subject.clone()));
+            }
+            // nothing starts there, whatever its own error says
+            Some(Cause::Host { issue, .. }) if issue.kind == api::vital_signs::RUNTIME_DIRECTORY => {
+                let is_affected =
+                    |node| all.iter().any(|own| own.subject == it.subject && own.finding.node == node);
+                for (subject, _) in failed_on.iter().filter(|it| matches!(it.0, Subject::Resource(_))) {
+                    let mut own = failed_on.iter().filter(|it| it.0 == *subject);
+                    link(
+                        (*subject).clone(),
+                        own.all(|it| is_affected(it.1.clone())).then(|| it.subject.clone()),
+                    );
+                }
             }
             Some(Cause::Host { issue, .. }) if issue.impact == api::Impact::Failed => {
                 let mut own = it.finding.resources.iter().map(|id| resource(id));

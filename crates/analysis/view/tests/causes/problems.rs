@@ -175,6 +175,27 @@ fn a_link_that_both_ends_report_is_one_problem() {
 }
 
 #[test]
+fn the_full_directories_of_a_host_are_one_problem_and_explain_its_failed_start() {
+    use api::vital_signs::{RUNTIME_DIRECTORY, STATE_DIRECTORY};
+    let roots = |failed_on: u8| {
+        let mut case = checked(&[], 1);
+        case.states[usize::from(failed_on - 1)] = failed_start(failed_on, "A");
+        let issues = [
+            HostIssue::new(STATE_DIRECTORY, "/a", Impact::Doubt, "/a is full", "free some space"),
+            HostIssue::new(STATE_DIRECTORY, "/b", Impact::Doubt, "/b is read-only", "mount it"),
+            HostIssue::new(RUNTIME_DIRECTORY, "/run", Impact::Failed, "/run is full", "free some space"),
+        ];
+        case.facts.hosts.as_mut().unwrap().hosts[1].issues.extend(issues);
+        let all = case.problems().into_iter().map(|it| it.root.what);
+        let mut all = Vec::from_iter(all.filter(|it| it.contains(", /") || it.contains("failed")));
+        all.sort();
+        all
+    };
+    assert_eq!(roots(2), ["on node2, /b is read-only", "on node2, /run is full"]);
+    assert_eq!(roots(1)[0], "A has failed too often on node1");
+}
+
+#[test]
 fn the_failed_devices_of_one_switch_are_one_problem() {
     let count = |other_address: &str| {
         let device = |id: &str, address: &str| {

@@ -62,7 +62,8 @@ fn the_quorum_device_counts_as_the_survivor_sees_it() {
         assert_eq!(standby.verdict(), "Warning: A cannot fail over: on node2, quorum-device fails");
     }
     let problems = with_device(2, [false, false]).problems();
-    assert_eq!(problems.iter().filter(|it| it.root.what.contains("quorum")).count(), 1);
+    let of_device = problems.iter().filter(|it| it.root.what.contains("quorum"));
+    assert_eq!(Vec::from_iter(of_device.map(|it| it.also_on.join(" "))), ["node1"]);
 }
 
 #[test]

@@ -226,10 +226,7 @@ fn an_address_without_a_carrier_takes_its_group_down() {
     let text =
         "primitive ip IPaddr2 params ip=192.0.2.1 op monitor interval=10; primitive a DUMMY; group g ip a";
     let saved = Saved::new(DELAY, text);
-    let offer = || {
-        let all: Vec<Value> = serde_json::from_str(&saved.run("systole doctor --json").out).unwrap();
-        all.iter().find(|it| it["number"] == 45).map(|it| it["command"].as_str().unwrap().to_owned())
-    };
+    let offer = || offer(&saved, 45);
     says(&saved.run("systole survive --json"), 0, "no address follows its link");
     says(&saved.run(&offer().unwrap()), 0, "");
     says(&saved.run("systole survive --json"), 0, "\"carrier\"");
@@ -238,4 +235,36 @@ fn an_address_without_a_carrier_takes_its_group_down() {
     let lose = "crm_attribute -N $(crm_resource -W -Q -r ip) -l reboot -n systole-link-ip -v down";
     says(&saved.run(&format!("{lose} && systole status --exit-code")), 1, "the link of ip has no carrier");
     says(&saved.run("systole service list | grep -c ' down '"), 0, "2");
+}
+
+/// The command of a finding, whatever its severity.
+fn offer(saved: &Saved, number: u64) -> Option<String> {
+    let all: Vec<Value> = serde_json::from_str(&saved.run("systole doctor --json").out).unwrap();
+    all.iter().find(|it| it["number"] == number).map(|it| it["command"].as_str().unwrap().to_owned())
+}
+
+#[test]
+fn only_the_gateway_of_service_add_changes_what_survive_tests_and_it_hides_no_offer() {
+    let with_ping = |name: &str| {
+        let address =
+            |id, last| format!("primitive {id} IPaddr2 params ip=192.0.2.{last} op monitor interval=10");
+        let ping =
+            format!("primitive p ocf:pacemaker:ping params name={name} op monitor interval=10; clone c p");
+        let rule = format!("location l a rule 100: not_defined {name} or {name} ne 0");
+        Saved::new(DELAY, &[address("a", 1), address("b", 2), ping, rule].join("; "))
+    };
+    let (own, gateway) = (with_ping("pingd"), with_ping("systole-gateway-a"));
+    says(&own.run("systole survive --json"), 0, "no address follows its link");
+    says(&gateway.run("systole survive"), 3, "b does not follow its link");
+    assert_eq!([offer(&own, 45).is_some(), offer(&gateway, 45).is_some()], [false, true]);
+}
+
+#[test]
+fn doctor_offers_a_shorter_interval_for_a_service_check() {
+    let unit = "primitive a systemd:a op monitor interval=10s timeout=100s";
+    assert_eq!(offer(&Saved::new(DELAY, unit), 30), None);
+    let saved = Saved::new(DELAY, &format!("{unit} meta service-check=tcp:80"));
+    says(&saved.run(&offer(&saved, 30).unwrap()), 0, "");
+    says(&saved.run("systole crm configure show a"), 0, "interval=1s timeout=100s");
+    assert_eq!(offer(&saved, 30), None);
 }

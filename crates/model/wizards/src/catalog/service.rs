@@ -2,7 +2,7 @@
 
 use change::Change;
 use change::client_link::{Follows, GATEWAY_PREFIX};
-use change::unit_settings::{CHECK, GUARD};
+use change::unit_settings::{CHECK, CHECK_INTERVAL, GUARD};
 
 use crate::parts::{ID, IP, NETMASK, address, optional, pairs, primitive, required};
 use crate::{Answers, Category, Kind, Wizard};
@@ -59,9 +59,6 @@ pub static SERVICE: Wizard = Wizard {
 
 /// The shortest timeout of a unit's operations, in seconds, as in `pcs`.
 const MIN_TIMEOUT: u64 = 100;
-
-/// The monitor interval of a unit with a check. Its attempts and the grace period add 14 s until a hung server is killed.
-const CHECK_INTERVAL: &str = "1s";
 
 /// What the hosts have reported about the unit.
 #[derive(Debug, Default)]
