@@ -25,6 +25,8 @@ pub struct Event {
     pub why: Option<String>,
     /// The events that led to this one, oldest first.
     pub causes: Vec<EventId>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub position: Option<Position>,
 }
 
 /// Who asked for something.
@@ -150,6 +152,9 @@ pub enum EventKind {
         exit_reason: String,
         /// Milliseconds.
         executed: u64,
+        /// See [`crate::message::ResultMessage::ended_ms`].
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        ended_ms: Option<i64>,
         /// A probe that finds its resource running has not.
         failed: bool,
         /// Milliseconds since the event that `fast-detection` saw.

@@ -331,6 +331,9 @@ pub struct ResultMessage {
     /// From level 3 on: what made the monitor run early.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub alarm: Option<crate::watch::Alarm>,
+    /// When the executor saw the result, in epoch milliseconds by its clock. Only events use it, so it is sent at every level.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ended_ms: Option<i64>,
 }
 
 impl ResultMessage {

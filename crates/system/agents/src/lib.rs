@@ -26,6 +26,7 @@ use std::time::Duration;
 
 pub use plugin::Plugins;
 pub use process::Control;
+pub use run::REASON_PREFIX;
 pub use search::SearchPath;
 pub use secrets::{stashed_values, stashed_values_within};
 pub use systemd::Systemd;

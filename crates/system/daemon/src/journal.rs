@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use api::{Event, PlanTimes, Severity};
-use cluster::event::{DaemonEnd, Start, Topic};
+use cluster::event::{DaemonEnd, Position, Start, Topic};
 use cluster::{Asker, EventKind, Sight};
 use platform::zone::now_ms;
 use tokio::sync::{Notify, watch};
@@ -56,6 +56,8 @@ pub(crate) struct Entry {
     severity: Severity,
     kind: &'static str,
     content: Content,
+    /// An entry of the daemon itself has that of the node's last event. A remote host has none.
+    position: Option<Arc<Position>>,
 }
 
 enum Content {
@@ -179,6 +181,16 @@ impl Entry {
     }
 
     fn event(&self, node: &str, content: &Content) -> Event {
+        let mut fields = content.fields();
+        if let Some(it) = &self.position {
+            let uptime = matches!(content, Content::Event { .. }).then_some(it.uptime_ms);
+            fields.extend(self::fields(&serde_json::json!({
+                "incarnation": it.incarnation,
+                "view_id": format!("{:x}", it.view),
+                "delivery": it.delivery,
+                "uptime_ms": uptime,
+            })));
+        }
         Event {
             sequence: self.sequence,
             time_ms: self.time_ms,
@@ -186,7 +198,7 @@ impl Entry {
             severity: self.severity,
             kind: self.kind.to_owned(),
             message: content.message(),
-            fields: content.fields(),
+            fields,
         }
     }
 }
@@ -205,7 +217,8 @@ pub fn describe_if_stored(node: &str, event: cluster::Event) -> Option<Event> {
 
 fn entry_of(event: cluster::Event) -> Entry {
     let ((severity, kind), time_ms) = (class(&event.kind), u64::try_from(event.at).unwrap_or(0));
-    Entry { sequence: event.id.0, time_ms, severity, kind, content: Content::event(event.kind, event.why) }
+    let (content, position) = (Content::event(event.kind, event.why), event.position.map(Arc::new));
+    Entry { sequence: event.id.0, time_ms, severity, kind, content, position }
 }
 
 impl Journal {
@@ -357,7 +370,8 @@ impl Journal {
         self.phrases.lock().unwrap_or_else(std::sync::PoisonError::into_inner).log(kind, &event.kind);
         let logged =
             if self.is_routine_elsewhere(&event.kind, severity) { Severity::Debug } else { severity };
-        self.add(severity, logged, kind, Content::event(event.kind, event.why), at);
+        let content = Content::event(event.kind, event.why);
+        self.add_at(event.position, severity, logged, kind, content, at);
     }
 
     /// What other nodes do, and do well, is in their own logs, and the whole of it in the DC's plans.
@@ -371,6 +385,18 @@ impl Journal {
     }
 
     fn add(&self, severity: Severity, logged: Severity, kind: &'static str, content: Content, time_ms: u64) {
+        self.add_at(None, severity, logged, kind, content, time_ms);
+    }
+
+    fn add_at(
+        &self,
+        position: Option<Position>,
+        severity: Severity,
+        logged: Severity,
+        kind: &'static str,
+        content: Content,
+        time_ms: u64,
+    ) {
         // more users can read the log than a unit's journal
         if !content.is_evidence() {
             let event = if let Content::Event { kind, .. } = &content { Some(kind) } else { None };
@@ -381,10 +407,11 @@ impl Journal {
             shorten_last_plan(&mut entries);
         }
         let sequence = entries.back().map_or(0, |entry| entry.sequence) + 1;
+        let position = position.map(Arc::new).or_else(|| entries.back()?.position.clone());
         if entries.len() >= KEPT {
             entries.pop_front();
         }
-        let entry = Entry { sequence, time_ms, severity, kind, content };
+        let entry = Entry { sequence, time_ms, severity, kind, content, position };
         self.configurations.fetch_add(entry.may_change_rights().into(), Ordering::SeqCst);
         entries.push_back(Arc::new(entry));
         drop(entries);
@@ -632,7 +659,7 @@ mod tests {
         assert!(!journal.is_routine_elsewhere(&started("node1"), Severity::Info));
         assert!(!journal.is_routine_elsewhere(&started("node2"), Severity::Warning));
         let (id, kind) = (cluster::EventId(1), started("node2"));
-        journal.node(cluster::Event { id, at: 0, kind, why: None, causes: Vec::new() });
+        journal.node(cluster::Event { id, at: 0, kind, why: None, causes: Vec::new(), position: None });
         let event = journal.tell(&journal.after(0)[0], None).unwrap();
         assert_eq!((&*event.message, event.severity), ("start WEB on node2", Severity::Info));
     }
@@ -659,6 +686,7 @@ mod tests {
                 expected: None,
                 exit_reason: String::new(),
                 executed: 12,
+                ended_ms: None,
                 failed: false,
                 detected_after: None,
                 timeout: None,
@@ -681,6 +709,7 @@ mod tests {
             expected: Some(0),
             exit_reason: "gone".into(),
             executed: 12,
+            ended_ms: None,
             failed: true,
             detected_after: None,
             timeout: None,
@@ -693,6 +722,7 @@ mod tests {
             kind,
             why: Some("because".into()),
             causes: Vec::new(),
+            position: None,
         });
         let event = journal.tell(&journal.after(0)[0], None).unwrap();
         assert_eq!(

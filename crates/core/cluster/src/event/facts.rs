@@ -4,6 +4,19 @@
 
 use serde::{Deserialize, Serialize};
 
+/// Where an event stands in the order that all members share.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Position {
+    /// Of the daemon that has recorded it.
+    pub incarnation: String,
+    /// The id of the membership view; 0 before the first one.
+    pub view: u64,
+    /// So many messages had been delivered in that view.
+    pub delivery: u64,
+    /// The daemon's monotonic clock, which shows where the host's clock was stepped.
+    pub uptime_ms: u64,
+}
+
 /// The start of a daemon. Times are epoch milliseconds by the clock of its host.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Start {

@@ -53,6 +53,7 @@ impl Execution {
             repeated: false,
             on_fail: None,
             alarm: None,
+            ended_ms: Some(cx.now.epoch_ms),
         };
         cx.send(Body::Results(vec![message]));
     }

@@ -34,6 +34,7 @@ pub(super) fn tell_results_of(node: &AnyNode, finished: Vec<Finished>, cx: &mut 
             entry,
             repeated,
             alarm,
+            ended_ms: Some(cx.now.epoch_ms),
         };
         cx.output.add_result(result, until);
     }

@@ -10,8 +10,11 @@ use crate::{AnyNode, Body, CibChange, Client, Message, NodeId, Severity};
 impl Node {
     /// Takes a message unless it is void (rule 4.20.5).
     pub(super) fn on_message(&mut self, message: Message) {
-        if self.cx.membership.is_of_view(&message) && self.cx.membership.round().awaited_fencing().is_some() {
-            self.on_message_while_out(message.round, &message.body);
+        if self.cx.membership.is_of_view(&message) {
+            self.cx.output.journal_mut().count_delivery();
+            if self.cx.membership.round().awaited_fencing().is_some() {
+                self.on_message_while_out(message.round, &message.body);
+            }
         }
         if !self.cx.membership.accepts(&message) {
             return;

@@ -48,6 +48,7 @@ impl Node {
                 .map(|id| self.cx.membership.end_of(*id, self.cx.known_name(*id), &view, heard(*id)))
                 .collect(),
         };
+        self.cx.output.journal_mut().enter_view(view.id);
         let event = self.cx.event(kind, None, Vec::new());
         self.cx.output.journal_mut().view_changed(event);
         self.alert_of_hosts(&view);

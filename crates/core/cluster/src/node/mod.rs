@@ -60,8 +60,10 @@ impl Node {
         store.open_migrations(left_over(&restored.leftovers, config.id, store.replica()));
         let mut execution = Execution::new(&config.name, restored.leftovers);
         let fencing = Fencing::new(config.seed, restored.silences);
+        let mut output = Outputs::default();
+        output.journal_mut().begin(&config.incarnation);
         let membership = Membership::new(config, restored.quorum_round);
-        let mut cx = Context { now: Now::default(), membership, store, output: Outputs::default() };
+        let mut cx = Context { now: Now::default(), membership, store, output };
         let mut restart = Restart::new(restored.is_successor, restored.start);
         restart.restore(restored.checkpoint, restored.away, restored.jobs, &mut execution, &mut cx);
         Node {

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
-use crate::EventId;
+use crate::event::Position;
 use crate::history::InFlightKey;
+use crate::{EventId, Incarnation, ViewId};
 
 /// How many events are remembered as possible reasons of plans.
 const MOST_REASONS: usize = 256;
@@ -21,9 +22,29 @@ pub struct Journal {
     view: Option<EventId>,
     /// What lately happened that may be a reason to plan, with its event, oldest first.
     reasons: VecDeque<(String, EventId)>,
+    #[serde(default)]
+    position: Position,
 }
 
 impl Journal {
+    pub fn begin(&mut self, incarnation: &Incarnation) {
+        self.position.incarnation = incarnation.to_string();
+    }
+
+    /// To be called before the event of a new view.
+    pub fn enter_view(&mut self, view: ViewId) {
+        (self.position.view, self.position.delivery) = (view.0, 0);
+    }
+
+    /// A message of the current view is delivered. Void ones count too, so that all members count alike.
+    pub fn count_delivery(&mut self) {
+        self.position.delivery += 1;
+    }
+
+    pub fn position(&self, uptime_ms: u64) -> Position {
+        Position { uptime_ms, ..self.position.clone() }
+    }
+
     /// A number for another event.
     pub fn next(&mut self) -> EventId {
         self.last += 1;

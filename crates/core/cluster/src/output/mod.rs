@@ -115,7 +115,8 @@ impl Outputs {
     pub fn event(&mut self, kind: EventKind, why: Option<String>, causes: Vec<EventId>, now: Now) -> EventId {
         self.losses.observe(&kind, now.monotonic);
         let id = self.journal.next();
-        self.outbox.push(Output::Event(Event { id, at: now.epoch_ms, kind, why, causes }));
+        let position = Some(self.journal.position(now.monotonic));
+        self.outbox.push(Output::Event(Event { id, at: now.epoch_ms, kind, why, causes, position }));
         id
     }
 

@@ -63,6 +63,7 @@ impl Outputs {
             expected: (entry.expected != entry.exit_code).then_some(entry.expected.0),
             exit_reason: entry.exit_reason.clone(),
             executed: entry.executed,
+            ended_ms: result.ended_ms,
             failed: entry.is_failure() && !entry.has_found(),
             detected_after: result.alarm.as_ref().map(|alarm| alarm.age),
             timeout: timeout.filter(|it| *it > 0 && entry.status == ExecutionStatus::TimedOut),

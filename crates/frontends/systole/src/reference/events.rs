@@ -48,7 +48,7 @@ const SAMPLE: &str = r#"{
     "started_ms": 0, "boot": "", "booted_ms": 0, "rebooted": true, "previous": "left", "last_alive_ms": 0,
     "ends": [{"node": "", "how": "left"}], "starts": [{"node": "", "started_ms": 0, "previous": "left"}], "running": [],
     "maintenance": true, "touched": [], "decisive": true, "changes": [], "triggers": [{"kind": "timer"}], "timeout": 0,
-    "nodes": [""], "promoted": true, "silent_ms": 0
+    "nodes": [""], "promoted": true, "silent_ms": 0, "ended_ms": 0
 }"#;
 
 const INTRODUCTION: &str = "\
@@ -60,6 +60,18 @@ The daemon's own messages have the kind `daemon`. An event of the kind `plan-inp
 ";
 
 const DETAILS: &str = "\
+## Order
+
+Since 0.6.0, each event of a cluster node has these fields. Members that record the same event give it the same `view_id` and `delivery`.
+
+| field | content |
+| --- | --- |
+| `incarnation` | names the daemon that recorded it; each start has a new one |
+| `view_id`, `delivery` | the membership view, and how many messages had been delivered in it |
+| `uptime_ms` | the daemon's monotonic clock. Its own messages lack it |
+| `excerpt` | only in events that were sent to a returning node: the `FIRST-LAST` sequence numbers that they cover |
+| `ended_ms` | of `operation_done`: when the node that ran the operation saw its result, by that node's clock |
+
 ## Starts, ends and causes
 
 These fields exist since 0.5.0. Later releases may add values. In `ends`, `starts`, `running`, `changes` and `triggers`, each line is a
@@ -103,7 +115,10 @@ fn row(what: &str) -> io::Result<[String; 4]> {
         _ => {}
     }
     let kind = serde_json::from_value(sample).map_err(|error| stale(error.to_string()))?;
-    let event = daemon::describe("", Event { id: EventId(1), at: 0, kind, why: None, causes: Vec::new() });
+    let event = daemon::describe(
+        "",
+        Event { id: EventId(1), at: 0, kind, why: None, causes: Vec::new(), position: None },
+    );
     let fields = event.fields.keys().map(String::as_str).filter(|name| *name != "what");
     Ok([code(what), code(&event.kind), (*meaning).to_owned(), codes(fields)])
 }

@@ -3,8 +3,8 @@
 use crate::Event;
 
 use super::{
-    Action, Asker, Configured, Data, End, Fence, Joined, MemberEnd, Mentions, Operation, Planned, Start,
-    View, details, sentences,
+    Action, Asker, Configured, Data, End, Fence, Joined, MemberEnd, Mentions, Operation, POSITION_FIELDS,
+    Planned, Position, Start, View, details, sentences,
 };
 
 impl<'e> Data<'e> {
@@ -44,6 +44,20 @@ impl<'e> Data<'e> {
     }
 }
 
+impl<'e> Position<'e> {
+    pub fn of(event: &'e Event) -> Option<Position<'e>> {
+        let it = Fields(event);
+        let range = |(first, last): (&str, &str)| first.parse().ok().zip(last.parse().ok());
+        Some(Position {
+            incarnation: it.get("incarnation")?,
+            view: it.get("view_id")?,
+            delivery: it.parsed("delivery")?,
+            uptime_ms: it.parsed("uptime_ms"),
+            excerpt: it.text("excerpt").split_once('-').and_then(range),
+        })
+    }
+}
+
 impl<'e> Mentions<'e> {
     pub fn of(event: &'e Event) -> Mentions<'e> {
         let it = Fields(event);
@@ -52,7 +66,7 @@ impl<'e> Mentions<'e> {
             nodes: all(&["node", "nodes", "through", "target", "executor", "came", "lost"]),
             resources: all(&["resource", "devices"]),
             text: match it.get("text").or(it.get("request")) {
-                None if event.fields.is_empty() => &event.message,
+                None if event.fields.keys().all(|it| POSITION_FIELDS.contains(&&**it)) => &event.message,
                 text => text.unwrap_or_default(),
             },
         }
@@ -169,6 +183,8 @@ impl<'e> Fields<'e> {
             action: self.text("action"),
             interval_ms: self.parsed("interval").unwrap_or(0),
             executed_ms: self.parsed("executed"),
+            executor: self.get("through").unwrap_or(self.text("node")),
+            ended_ms: self.parsed("ended_ms"),
             timeout_ms: self.parsed("timeout"),
             status: self.text("status"),
             exit_code: self.parsed("exit_code"),

@@ -79,6 +79,23 @@ pub enum Data<'e> {
     Other,
 }
 
+/// The names of the fields that [`Position`] reads.
+pub const POSITION_FIELDS: [&str; 5] = ["incarnation", "view_id", "delivery", "uptime_ms", "excerpt"];
+
+/// Where an event stands in the order that all members share. Releases before 0.6.0 did not record that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Position<'e> {
+    /// Of the daemon that has recorded it.
+    pub incarnation: &'e str,
+    /// The id of the membership view, and the number of the last message that was delivered in it.
+    pub view: &'e str,
+    pub delivery: u64,
+    /// The daemon's monotonic clock.
+    pub uptime_ms: Option<u64>,
+    /// It was sent to a node that had missed it, with all that concerns others between these sequence numbers.
+    pub excerpt: Option<(u64, u64)>,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct View<'e> {
     pub members: Vec<&'e str>,
@@ -164,6 +181,9 @@ pub struct Operation<'e> {
     pub action: &'e str,
     pub interval_ms: u64,
     pub executed_ms: Option<u64>,
+    /// The cluster node that ran it, and when it saw the result, by its clock.
+    pub executor: &'e str,
+    pub ended_ms: Option<u64>,
     pub timeout_ms: Option<u64>,
     /// The execution status in Pacemaker's words, such as `Done`.
     pub status: &'e str,
@@ -189,9 +209,9 @@ impl<'e> Operation<'e> {
         self.status.eq_ignore_ascii_case("timed out")
     }
 
-    /// The exit reason, unless it only says that the operation timed out.
+    /// The exit reason, without the part that only says that the operation timed out.
     pub fn own_reason(&self) -> &'e str {
-        if self.has_timed_out() && sentences::is_timeout(self.exit_reason) { "" } else { self.exit_reason }
+        if self.has_timed_out() { sentences::after_timeout(self.exit_reason) } else { self.exit_reason }
     }
 }
 

@@ -66,8 +66,10 @@ pub(super) fn is_refusal(exit_reason: &str) -> bool {
     exit_reason.starts_with("the interlock refuse")
 }
 
-pub(super) fn is_timeout(exit_reason: &str) -> bool {
-    exit_reason.contains("did not complete")
+/// `monitor did not complete within 20s: systemd does not answer`
+pub(super) fn after_timeout(exit_reason: &str) -> &str {
+    let rest = exit_reason.split_once("did not complete").map(|it| it.1);
+    rest.map_or(exit_reason, |it| it.split_once(": ").map_or("", |it| it.1))
 }
 
 /// From a line for each action. A stop and a start of one resource become a restart or a move.

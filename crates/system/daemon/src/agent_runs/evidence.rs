@@ -1,10 +1,10 @@
-//! What helps to understand a failure afterwards: what an agent was waiting for, or a unit's last log lines.
+//! What helps to understand a failure afterwards: what an agent was waiting for, its errors, or a unit's last log lines.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use agents::process::{self, Environment, Spec, WAITS_PREFIX};
-use agents::{Class, Control, Outcome, Run, Status};
+use agents::{Class, Control, Outcome, REASON_PREFIX, Run, Status};
 
 use crate::checks::Record;
 use crate::masking::Masker;
@@ -24,6 +24,11 @@ pub(super) fn collect(run: &Run, outcome: &Outcome, record: &Arc<Record>) {
     let is_probe = matches!(&*run.action, "monitor" | "status") && run.interval.is_zero();
     let has_failed = !matches!(outcome.status, Status::Cancelled | Status::Unknown)
         && (outcome.status, outcome.exit_code) != (Status::Done, 0);
+    let is_finding = matches!(&*run.action, "monitor" | "status") && (super::is_routine(outcome) || is_probe);
+    let errors = last_errors(&outcome.stderr);
+    if has_failed && !is_finding && !errors.is_empty() {
+        record.add_evidence(format!("the agent's error output at the failed {subject}:\n{errors}"));
+    }
     if has_failed && !is_probe && matches!(run.agent.class, Class::Systemd | Class::Service) {
         let (run, record) = (run.clone(), record.clone());
         tokio::spawn(async move {
@@ -36,6 +41,15 @@ pub(super) fn collect(run: &Run, outcome: &Outcome, record: &Arc<Record>) {
             }
         });
     }
+}
+
+/// Without the lines that the result or other evidence has.
+fn last_errors(stderr: &str) -> String {
+    let is_new = |line: &&str| {
+        !line.trim().is_empty() && ![WAITS_PREFIX, REASON_PREFIX].iter().any(|it| line.starts_with(it))
+    };
+    let lines = Vec::from_iter(stderr.lines().filter(is_new));
+    lines[lines.len().saturating_sub(LOG_LINES)..].join("\n")
 }
 
 async fn last_lines(unit: &str) -> String {
@@ -84,6 +98,12 @@ mod tests {
         let filler = ".".repeat(MAX_LINE - 8);
         let shown = published(&masker, &format!("title:\n{filler}S3CR-0123456789 and more")).await;
         assert_eq!(shown, format!("title:\n{filler}****** a"));
+    }
+
+    #[test]
+    fn only_the_end_of_the_error_output_is_kept() {
+        let stderr = format!("{}sh: Cannot fork\n\nocf-exit-reason:no\n", "noise\n".repeat(20));
+        assert_eq!(last_errors(&stderr), "noise\n".repeat(LOG_LINES - 1) + "sh: Cannot fork");
     }
 
     #[tokio::test]

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
+use api::events::Position;
 use api::{Event, Severity};
 
 /// A node stops recording some time before the others declare it lost.
 const BEFORE_LOSS_MS: u64 = 120_000;
 
-/// Events of two nodes with the same text are one event if their times are this close.
+/// Events without a position, and with the same text, are one event if their times are this close.
 const CLOCK_TOLERANCE_MS: u64 = 2_000;
 
 /// For one message.
@@ -52,16 +53,29 @@ pub fn to_share(node: &str, stored: &[Event], new: usize) -> Vec<Event> {
         let away =
             seen.iter().rposition(|it| !it.members.contains(name)).filter(|at| at + 1 + new >= seen.len())?;
         let together = seen[..away].iter().rposition(|it| it.members.contains(name));
-        Some(together.map_or(0, |at| seen[at + 1].event.time_ms.saturating_sub(BEFORE_LOSS_MS)))
+        let earliest = together.map_or(0, |at| seen[at + 1].event.time_ms.saturating_sub(BEFORE_LOSS_MS));
+        let before = &seen[..together.unwrap_or(0)];
+        Some(before.iter().rposition(|it| it.event.time_ms < earliest).map_or(0, |at| at + 1))
     };
-    let returned: BTreeMap<&str, u64> =
+    let returned: BTreeMap<&str, usize> =
         present.iter().filter_map(|it| Some((*it, away_since(it)?))).collect();
     let Some(since) = returned.values().min() else { return Vec::new() };
     let is_sender = |it: &Seen<'_>| {
         it.members.intersection(present).find(|name| !returned.contains_key(*name)) == Some(&node)
     };
-    let shared = seen.iter().filter(|it| it.event.time_ms >= *since && is_sender(it) && concerns_others(it));
-    within_limit(shared.map(|it| it.event).collect())
+    let ranges = seen[*since..]
+        .chunk_by(|one, next| is_sender(one) == is_sender(next) && one.event.sequence < next.event.sequence);
+    within_limit(ranges.filter(|it| is_sender(&it[0])).flat_map(excerpt).collect())
+}
+
+/// The events of one daemon that concern others, each with the range that they cover.
+fn excerpt(all: &[Seen<'_>]) -> Vec<Event> {
+    let range = format!("{}-{}", all[0].event.sequence, all[all.len() - 1].event.sequence);
+    let mut events = Vec::from_iter(all.iter().filter(|it| concerns_others(it)).map(|it| it.event.clone()));
+    for it in events.iter_mut().filter(|it| Position::of(it).is_some()) {
+        it.fields.insert("excerpt".to_owned(), range.clone());
+    }
+    events
 }
 
 /// Not so a daemon's own affairs, or its wait for the others after a start.
@@ -74,9 +88,9 @@ fn concerns_others(it: &Seen<'_>) -> bool {
 }
 
 /// Routine events are dropped first, the oldest first.
-fn within_limit(mut events: Vec<&Event>) -> Vec<Event> {
+fn within_limit(mut events: Vec<Event>) -> Vec<Event> {
     let size = |it: &Event| serde_json::to_vec(it).map_or(0, |text| text.len());
-    let mut bytes: usize = events.iter().map(|it| size(it)).sum();
+    let mut bytes: usize = events.iter().map(size).sum();
     for severity in [Severity::Info, Severity::Error] {
         events.retain(|it| {
             let is_dropped = bytes > MOST_BYTES && it.severity <= severity;
@@ -84,12 +98,22 @@ fn within_limit(mut events: Vec<&Event>) -> Vec<Event> {
             !is_dropped
         });
     }
-    events.into_iter().cloned().collect()
+    events
 }
 
-/// The offered events that this node does not have, from times when it was down or without quorum.
+/// The offered events that this node does not have. Of those without a position, only the ones from times when it was down or
+/// without quorum.
 pub fn missed(node: &str, stored: &[Event], mut offered: Vec<Event>) -> Vec<Event> {
-    let covered = times_with_quorum(&own_events(node, stored));
+    let own = own_events(node, stored);
+    let covered = times_with_quorum(&own);
+    // how far this node has come in each view; the current one is not over
+    let mut reached = BTreeMap::from_iter(
+        own.iter().filter_map(|it| Position::of(it.event)).map(|it| (it.view, it.delivery)),
+    );
+    reached.extend(own.last().and_then(|it| Position::of(it.event)).map(|it| (it.view, u64::MAX)));
+    let is_unplaced = |it: &&Seen<'_>| it.event.kind != "daemon" && place(it.event).is_none();
+    let last_unplaced = own.iter().rfind(is_unplaced).map(|it| it.event.time_ms + CLOCK_TOLERANCE_MS);
+    let placed = BTreeSet::from_iter(stored.iter().filter_map(|it| Some((place(it)?, &*it.message))));
     let mut known: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
     stored.iter().for_each(|it| known.entry(&it.message).or_default().push(it.time_ms));
     // each stored event accounts for one offered event
@@ -97,10 +121,19 @@ pub fn missed(node: &str, stored: &[Event], mut offered: Vec<Event>) -> Vec<Even
         let times = known.get_mut(event.message.as_str())?;
         Some(times.remove(times.iter().position(|it| it.abs_diff(event.time_ms) <= CLOCK_TOLERANCE_MS)?))
     };
-    offered.retain(|it| {
-        it.node != node && take_twin(it).is_none() && !covered.iter().any(|span| span.contains(&it.time_ms))
+    offered.retain(|it| match place(it).filter(|_| Some(it.time_ms) > last_unplaced) {
+        _ if it.node == node => false,
+        Some(place @ (view, delivery)) => {
+            !placed.contains(&(place, &*it.message))
+                && (it.is("view") || reached.get(view).is_none_or(|it| *it <= delivery))
+        }
+        None => take_twin(it).is_none() && !covered.iter().any(|span| span.contains(&it.time_ms)),
     });
     offered
+}
+
+fn place(event: &Event) -> Option<(&str, u64)> {
+    Position::of(event).map(|it| (it.view, it.delivery))
 }
 
 fn times_with_quorum(seen: &[Seen<'_>]) -> Vec<RangeInclusive<u64>> {
@@ -151,6 +184,32 @@ mod tests {
             }
             let messages: Vec<_> = stored[4..].iter().map(|it| &it.message).collect();
             assert_eq!(messages, ["failed", "view a b", "joined a b", "fenced"]);
+        }
+    }
+
+    /// Each `view` line begins a view, which its minute names.
+    fn placed(mut events: Vec<Event>, ahead_ms: u64) -> Vec<Event> {
+        let (mut view, mut delivery) = (0, 0);
+        for it in &mut events {
+            (view, delivery) = if it.is("view") { (it.time_ms, 0) } else { (view, delivery + 1) };
+            let position = [("incarnation", 1), ("view_id", view), ("delivery", delivery)];
+            it.fields.extend(position.map(|(name, value)| (name.to_owned(), value.to_string())));
+            it.time_ms += ahead_ms;
+        }
+        events
+    }
+
+    #[test]
+    fn events_with_a_position_are_compared_without_clocks_and_state_their_range() {
+        for ahead_ms in [0, 99 * 60_000] {
+            let mut stored = placed(log("c", &[START, RETURN]), 0);
+            let peer = placed(log("a", &[&format!("{START}; {LOSS}; {RETURN}")]), ahead_ms);
+            let offered = to_share("a", &peer, 2);
+            stored.extend(missed("c", &stored, offered.clone()));
+            let messages: Vec<_> = stored[4..].iter().map(|it| &it.message).collect();
+            assert_eq!(messages, ["failed", "view a b", "joined a b", "fenced"]);
+            assert!(stored[4..].iter().all(|it| it.fields["excerpt"] == "3-8"), "{stored:?}");
+            assert_eq!(missed("c", &stored, offered), []);
         }
     }
 

@@ -443,5 +443,6 @@ fn timed_out(key: &InFlightKey, operation: &InFlight) -> ResultMessage {
         repeated: false,
         on_fail: None,
         alarm: None,
+        ended_ms: None,
     }
 }
