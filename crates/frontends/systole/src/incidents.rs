@@ -51,7 +51,7 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
     let (past, mut session) = sources::read(&paths, &period)?;
     let mut all = past.incidents(&period);
     let count = all.len();
-    all.retain(|it| arguments.all || it.failure || !it.outages.is_empty());
+    all.retain(|it| arguments.all || it.is_notable());
     let progress = commands::progress::Progress::default();
     past::explain(&mut all, &past.context, EXPLAINED, &|text| progress.show(text), |name, time| {
         match &mut session {
@@ -65,13 +65,15 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
         past.record.gaps.iter().filter(|it| it.from_ms <= *period.end() && it.to_ms >= *period.start());
     let gaps = Vec::from_iter(gaps.filter(|it| !it.is_cluster_down));
     let unknown = [print::gaps(&gaps), past.unknown.clone()].concat();
+    let errors = view::incidents::unexplained(&past.record.quotes, &all, &period, &past.context);
     if arguments.format.is_json() {
         let end = from.map(|_| past.context.end_ms);
-        let rest = serde_json::json!({ "from_ms": from, "to_ms": end, "unknown": unknown, "gaps": gaps, "sources": past.sources });
+        let rest = serde_json::json!({ "from_ms": from, "to_ms": end, "unknown": unknown, "gaps": gaps, "errors": errors, "sources": past.sources });
         println!("{}", json::text(&all, &rest).map_err(|it| Problem::new(exit::ERROR, it.to_string()))?);
         return Ok(());
     }
     all.iter().for_each(print::incident);
+    print::errors(&errors);
     match (from, count - all.len()) {
         (None, _) => println!("The source has no record of what the cluster did."),
         (Some(from), others) => {

@@ -20,6 +20,10 @@ pub const EXCESS: &str = "too-many-copies";
 /// The issue of a unit that a package upgrade has stopped, while its recovery waits.
 pub const PACKAGE_UPGRADE: &str = "package-upgrade";
 
+/// What the events of its host say after the resource's name, at the beginning and at the end of that wait.
+pub const STOPPED_FOR_UPGRADE: &str = "is stopped for a package upgrade";
+pub const RUNS_AFTER_UPGRADE: &str = "runs again after a package upgrade";
+
 /// What `systole verify`, the console and the metrics show.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Table {

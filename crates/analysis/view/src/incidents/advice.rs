@@ -7,9 +7,6 @@ use crate::preview::duration;
 /// From this monitor interval on, in milliseconds, finding the failure takes longer than a usual recovery.
 const LONG_INTERVAL: u64 = 20_000;
 
-/// An agent's exit codes for invalid parameters, missing permissions, a missing program and a wrong configuration.
-const SETUP_ERRORS: [i32; 4] = [2, 4, 5, 6];
-
 /// `is_first`: the resource had not failed before. A broken one can hang for any time.
 pub(super) fn of_failure(
     operation: &Operation,
@@ -18,12 +15,17 @@ pub(super) fn of_failure(
     context: &Context,
 ) -> Vec<String> {
     let Operation { resource: id, node, action, .. } = operation;
-    let timeout = failure.timeout_ms.filter(|_| failure.has_timed_out && is_first).map(|limit| {
-        format!("If {id} was only slow, give its {action} a timeout of more than {}", duration(limit))
-    });
-    let setup = failure.exit_code.filter(|it| SETUP_ERRORS.contains(it)).map(|_| {
-        format!("The agent reports a problem with the setup of {id}: run 'systole verify' on {node}")
-    });
+    // any other reason says what it was waiting for
+    let may_be_slow = failure.reason.is_empty() || failure.reason.ends_with("activating");
+    let timeout =
+        failure.timeout_ms.filter(|_| failure.has_timed_out && is_first && may_be_slow).map(|limit| {
+            format!("If {id} was only slow, give its {action} a timeout of more than {}", duration(limit))
+        });
+    // the setup of a resource that has run was right; an agent that cannot fork has the same exit codes
+    let setup =
+        (failure.is_of_setup() && (action != "monitor" || operation.interval_ms == Some(0))).then(|| {
+            format!("The agent reports a problem with the setup of {id}: run 'systole verify' on {node}")
+        });
     let is_late = |interval: &u64| {
         *interval >= LONG_INTERVAL && failure.alarm.is_none() && failure.exit_code == Some(7)
     };
@@ -32,6 +34,10 @@ pub(super) fn of_failure(
         format!("{id} is monitored every {}; with {sooner}, a crash is noticed sooner", duration(interval))
     });
     [timeout, setup, late].into_iter().flatten().collect()
+}
+
+pub(super) fn of_sick_host(node: &str) -> String {
+    format!("Look for hanging storage, a lack of memory or processes, or overload on {node}")
 }
 
 pub(super) fn of_fencing_after_stop(id: &str, node: &str) -> String {

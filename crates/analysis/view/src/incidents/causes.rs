@@ -16,6 +16,8 @@ pub(super) struct Cause {
     pub affected: BTreeSet<String>,
     /// The families of both.
     pub families: BTreeSet<Option<usize>>,
+    /// The resources whose operations on its node gave no answer, if it began with that.
+    pub unanswered: BTreeSet<String>,
     /// The services on its nodes while those were lost.
     pub out_of_sight: BTreeSet<String>,
     /// The last sign of life before it, and its latest step.

@@ -27,7 +27,7 @@ pub(super) struct Copy<'r> {
     /// When an agent last showed it running, and when the cluster last counted on it.
     confirmed: u64,
     listed: u64,
-    /// Its end, if it turns out not to have survived the loss of its node or a failed stop.
+    /// Its end, if it turns out not to have survived the loss of its node, a failed stop or a monitor without an answer.
     doubt: Option<End>,
     /// When its node came back.
     returned: Option<u64>,
@@ -97,6 +97,11 @@ impl<'r> Copies<'r> {
         self.services.get(id).is_some_and(|it| it.running.contains_key(node))
     }
 
+    /// It runs there, and nothing has put that in doubt.
+    pub fn is_sound(&self, id: &str, node: &str) -> bool {
+        self.services.get(id).and_then(|it| it.running.get(node)).is_some_and(|it| it.open_doubt().is_none())
+    }
+
     pub fn on(&self, node: &str) -> Vec<&'r str> {
         self.services.iter().filter(|it| it.1.running.contains_key(node)).map(|it| *it.0).collect()
     }
@@ -139,9 +144,10 @@ impl<'r> Copies<'r> {
 
     /// An agent shows it running.
     pub fn found(&mut self, id: &'r str, node: &'r str, now: u64) {
+        let is_lost = self.lost.contains_key(node);
         let copy = self.add(id, node, now);
         (copy.confirmed, copy.planned) = (now, None);
-        copy.doubt.take_if(|_| copy.returned.is_some());
+        copy.doubt.take_if(|_| copy.returned.is_some() || !is_lost);
     }
 
     /// The cluster acts as if it ran there. That is news only if the record does not know better.
@@ -164,7 +170,11 @@ impl<'r> Copies<'r> {
         for node in nodes {
             match self.lost.contains_key(&**node) {
                 true => self.presumed(id, node, now),
-                false => self.listed(id, node, now),
+                // its failure has been ignored or cleaned up
+                false => {
+                    let copy = self.add(id, node, now);
+                    copy.doubt.take_if(|_| copy.returned.is_none());
+                }
             }
         }
         self.services.entry(id).or_default().surveyed = Some(now);
@@ -228,7 +238,9 @@ impl<'r> Copies<'r> {
 
     /// The node is back. Gives the services that were in doubt.
     pub fn regain(&mut self, node: &str, now: u64) -> BTreeSet<&'r str> {
-        self.lost.remove(node);
+        if self.lost.remove(node).is_none() {
+            return BTreeSet::new();
+        }
         let regain = |(id, service): (&&'r str, &mut Service<'r>)| {
             service.running.get_mut(node).filter(|it| it.open_doubt().is_some())?.returned = Some(now);
             Some(*id)

@@ -1,8 +1,13 @@
 //! Gives each quoted line to the incident that it is about.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+
+use serde::Serialize;
+
 use super::causes::Cause;
 use super::record::Quote;
-use super::{Context, Kind, MAX_LINES, add_line};
+use super::{Context, Incident, Kind, MAX_LINES, add_line};
 
 /// A line may be so many milliseconds older than the first sign of a failure, or newer than the last.
 const BEFORE: u64 = 60_000;
@@ -42,9 +47,15 @@ fn is_about(quote: &Quote, cause: &Cause) -> bool {
     let is_unplanned = cause.incident.failure
         || cause.incident.steps.iter().any(|it| it.failure)
         || matches!(cause.incident.kind, Kind::Attribute | Kind::Other);
+    // an agent such as `ping` or `ethmonitor` gives its name to its attribute
+    let agent =
+        quote.program.split_once('(').map(|it| it.0).filter(|_| cause.incident.kind == Kind::Attribute);
+    let is_writer = agent.is_some_and(|it| cause.incident.cause.contains(it));
     is_unplanned
         && match &quote.resource {
-            Some(id) => cause.resources.contains(id) || is_there && cause.affected.contains(id),
+            Some(id) => {
+                cause.resources.contains(id) || is_there && (cause.affected.contains(id) || is_writer)
+            }
             None => is_there,
         }
 }
@@ -61,4 +72,36 @@ fn distance(quote: &Quote, cause: &Cause) -> Option<u64> {
 
 fn in_words(quote: &Quote) -> String {
     quote.place().map_or_else(|| quote.words(), |place| format!("{} ({place})", quote.words()))
+}
+
+/// An error of the scheduler or of an agent that no incident quotes.
+#[derive(Clone, Debug, Serialize)]
+pub struct Unexplained {
+    /// Its last occurrence.
+    #[serde(flatten)]
+    pub quote: Quote,
+    pub first_ms: u64,
+    pub count: usize,
+}
+
+/// The distinct errors of a period, oldest first. `quotes` are sorted by time.
+pub fn unexplained(
+    quotes: &[Quote],
+    shown: &[Incident],
+    period: &RangeInclusive<u64>,
+    context: &Context,
+) -> Vec<Unexplained> {
+    let mut distinct = BTreeMap::<_, Unexplained>::new();
+    for quote in quotes.iter().filter(|it| it.is_error && period.contains(&it.time_ms)) {
+        let new = || Unexplained { quote: quote.clone(), first_ms: quote.time_ms, count: 0 };
+        let known = distinct.entry((&quote.resource, &quote.text)).or_insert_with(new);
+        (known.quote, known.count) = (quote.clone(), known.count + 1);
+    }
+    let quoted =
+        BTreeSet::from_iter(shown.iter().flat_map(|it| &it.quotes).map(|it| (&it.resource, &it.text)));
+    let mut all = Vec::from_iter(distinct.into_values());
+    all.iter_mut().for_each(|it| it.quote.text = context.mask.text(&it.quote.text));
+    all.retain(|it| !quoted.contains(&(&it.quote.resource, &it.quote.text)));
+    all.sort_by_key(|it| it.first_ms);
+    all
 }

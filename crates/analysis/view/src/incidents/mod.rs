@@ -27,6 +27,7 @@ mod words;
 use serde::Serialize;
 
 pub use context::{Context, seen};
+pub use evidence::{Unexplained, unexplained};
 pub use journal::journal;
 pub use outages::Outage;
 pub use reader::incidents;
@@ -81,6 +82,9 @@ pub struct Incident {
     pub quotes: Vec<Quote>,
     /// What the source does not show about it.
     pub unknown: Vec<String>,
+    /// A stop that it has led to has failed, or its outcome is not on record.
+    #[serde(skip)]
+    pub may_interrupt: bool,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -111,6 +115,11 @@ impl Step {
 }
 
 impl Incident {
+    /// Whether it is listed without `--all`.
+    pub fn is_notable(&self) -> bool {
+        self.failure || self.may_interrupt || !self.outages.is_empty()
+    }
+
     /// Whether it began or went on in the period, or a service was still down then because of it.
     pub fn overlaps(&self, period: &std::ops::RangeInclusive<u64>) -> bool {
         let last_step = self.steps.last().map_or(0, |it| it.time_ms).max(self.time_ms);

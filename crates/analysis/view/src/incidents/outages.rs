@@ -90,8 +90,10 @@ fn between(
     let (first, last) = (end.last_seen.unwrap_or(began_ms), ended_ms.unwrap_or(context.end_ms));
     let gap_after = |time| Gap::within(gaps, time, last).find(|it| it.is_notable() && it.to_ms > time);
     let is_down_now = next.is_none() && context.services.get(id).is_some_and(|it| !it.is_up);
-    let down_until =
-        next.map(|it| it.earliest).or(is_down_now.then_some(last)).filter(|_| end.down.is_some());
+    let down_until = next
+        .map(|it| it.earliest.min(it.since))
+        .or(is_down_now.then_some(last))
+        .filter(|_| end.down.is_some());
     let down_until = down_until.unwrap_or(0).min(gap_after(began_ms).map_or(u64::MAX, |it| it.from_ms));
     let mut outage = Outage {
         service: id.to_owned(),

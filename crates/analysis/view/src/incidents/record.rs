@@ -55,6 +55,9 @@ pub struct Quote {
     /// Advice that this line supports.
     #[serde(skip)]
     pub advice: Option<String>,
+    /// An error of the scheduler or of an agent. It is listed even if no incident quotes it.
+    #[serde(skip)]
+    pub is_error: bool,
 }
 
 impl Quote {
@@ -217,6 +220,8 @@ pub enum Loss {
     },
     /// The host and its services kept running in these cases.
     CorosyncEnded,
+    /// Corosync has ended or did not answer, according to the daemon.
+    CorosyncLost,
     DaemonEnded,
     /// An upgrade, or a restart on request.
     DaemonReplaced,
@@ -236,6 +241,17 @@ pub struct Operation {
     pub outcome: Outcome,
 }
 
+impl Operation {
+    /// It had not begun before this time. `earliest`: the same of its end.
+    pub(super) fn began(&self, earliest: u64) -> u64 {
+        let timeout = match &self.outcome {
+            Outcome::Failed(it) if it.has_timed_out => it.timeout_ms.unwrap_or(0),
+            _ => 0,
+        };
+        self.began_ms.unwrap_or(earliest).min(earliest.saturating_sub(timeout))
+    }
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Outcome {
     /// For a monitor: it is running, and not promoted.
@@ -252,11 +268,26 @@ pub struct Failure {
     /// The agent's exit reason, or else the result in words. It may be empty for a timeout.
     pub reason: String,
     pub has_timed_out: bool,
+    /// The agent could not be run, or did not run to its end.
+    pub is_unanswered: bool,
     /// The configured timeout.
     pub timeout_ms: Option<u64>,
     pub was_promoted: bool,
     /// When fast detection saw the failure, and what it saw.
     pub alarm: Option<(u64, String)>,
+}
+
+impl Failure {
+    /// Whether the agent says that it could not do its work: invalid parameters, missing permissions, a missing program or a wrong
+    /// configuration.
+    pub(super) fn is_of_setup(&self) -> bool {
+        matches!(self.exit_code, Some(2 | 4..=6))
+    }
+
+    /// Whether it does not show the state of the service. That may have kept serving on a host that could not run the agent.
+    pub(super) fn is_inconclusive(&self) -> bool {
+        (self.has_timed_out || self.is_unanswered || self.is_of_setup()) && self.alarm.is_none()
+    }
 }
 
 /// One line of a decision.
@@ -333,6 +364,11 @@ impl Change {
     /// Whether both do the same, for whatever reason.
     pub fn is_same(&self, other: &Change) -> bool {
         (self.verb, &self.resource, self.nodes()) == (other.verb, &other.resource, other.nodes())
+    }
+
+    /// Whether it stops or demotes the resource where it is.
+    pub(super) fn interrupts(&self) -> bool {
+        matches!(self.verb, Verb::Demote | Verb::Stop | Verb::Recover | Verb::Restart | Verb::Move)
     }
 
     /// Origin and destination. They are equal unless it moves.

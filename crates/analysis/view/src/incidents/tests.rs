@@ -505,3 +505,85 @@ fn a_node_that_was_back_before_its_fencing_was_confirmed_can_be_lost_again() {
         ["fencing of node2 was requested by ann", "node2 was lost; web still down or out of reach"]
     );
 }
+
+#[test]
+fn a_monitor_without_an_answer_gives_no_lower_limit_before_the_stop() {
+    let hung = "1 start web node1
+        80000 monitor web node1 interval=10000 failed=true status=timeout timeout=60000 executed=60000
+        90000 stop web node1 executed=1000
+        92000 start web node1 executed=1000";
+    let all = incidents(&record(hung), &context());
+    let limits =
+        Vec::from_iter(all.iter().flat_map(|it| &it.outages).map(|it| (it.at_least_ms, it.at_most_ms)));
+    assert_eq!(limits, [(1000, Some(82_000))], "{all:#?}");
+}
+
+#[test]
+fn a_host_on_which_nothing_answers_is_one_incident() {
+    let sick = "1 start web node1
+        1 start db node1
+        50000 monitor web node1 interval=10000 failed=true status=timeout timeout=20000 executed=20000
+        55000 monitor db node1 interval=10000 failed=true status=timeout timeout=20000 executed=20000";
+    let all = summary(sick);
+    assert!(matches!(&all[..], [only] if only.starts_with("node1 could not complete operations")), "{all:?}");
+    assert_eq!(summary(&sick.replace("db node1", "db node2")).len(), 2);
+}
+
+/// Events with positions. Each line is `TIME@NODE UPTIME DELIVERY ...`.
+fn placed(journal: &str) -> Vec<api::Event> {
+    let line = |it: &str| {
+        let [time, uptime, delivery, rest] = Vec::from_iter(it.trim().splitn(4, ' '))[..] else {
+            panic!("{it}")
+        };
+        let mut event = from_text(&format!("{time} {rest}")).remove(0);
+        let position =
+            [("incarnation", "1"), ("view_id", "a"), ("delivery", delivery), ("uptime_ms", uptime)];
+        event.fields.extend(position.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        event
+    };
+    let mut events = Vec::from_iter(journal.lines().map(line));
+    events.iter_mut().zip(1..).for_each(|(it, sequence)| it.sequence = sequence);
+    events
+}
+
+#[test]
+fn a_clock_that_is_set_back_changes_neither_order_nor_length() {
+    let of = |later: u64| {
+        let journal = format!(
+            "9001000@node1 1000 1 operation_done action=start resource=web node=node1
+            9020000@node1 20000 2 operation_done action=monitor resource=web node=node1 interval=10000 failed=true
+            {}@node1 21000 3 operation_done action=stop resource=web node=node1
+            {}@node1 25000 4 operation_done action=start resource=web node=node1",
+            later + 21_000,
+            later + 25_000
+        );
+        shown(&own::record(&placed(&journal), &context()), &context())
+    };
+    assert!(of(9_000_000).concat().ends_with("web down for 5.0 s to 15 s"), "{:?}", of(9_000_000));
+    assert_eq!(of(0), of(9_000_000));
+}
+
+#[test]
+fn a_result_counts_from_when_its_host_saw_it() {
+    let failure =
+        "operation_done action=monitor resource=web node=node1 executor=node1 interval=1000 failed=true";
+    let journal = format!(
+        "1000@node1 1000 1 operation_done action=start resource=web node=node1
+        50000@node1 50000 2 {failure} ended_ms=20000
+        51000@node1 51000 3 operation_done action=stop resource=web node=node1
+        52000@node1 52000 4 operation_done action=start resource=web node=node1"
+    );
+    let all = shown(&own::record(&placed(&journal), &context()), &context());
+    assert!(all.concat().ends_with("web down for 32 s to 33 s"), "{all:?}");
+}
+
+#[test]
+fn a_package_upgrade_is_an_outage_although_no_monitor_fails() {
+    let mut events = from_text(
+        "1 operation_done action=start resource=web node=node1\n2 settled\n20000 daemon\n35000 daemon",
+    );
+    events[2].message = format!("web {}, and its recovery waits", crate::health::hosts::STOPPED_FOR_UPGRADE);
+    events[3].message = format!("web {}", crate::health::hosts::RUNS_AFTER_UPGRADE);
+    let all = shown(&own::record(&events, &context()), &context());
+    assert_eq!(all, ["a package upgrade stopped web on node1; web down for 12 s to 15 s"]);
+}

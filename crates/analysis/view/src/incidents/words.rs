@@ -47,6 +47,9 @@ impl Predicate {
                 format!("{names} {was} lost: it stalled for {}", duration(to_ms.saturating_sub(from_ms)))
             }
             Predicate::Lost(Loss::CorosyncEnded) => format!("{names} {was} lost: Corosync ended there"),
+            Predicate::Lost(Loss::CorosyncLost) => {
+                format!("{names} {was} lost: Corosync ended or did not answer there")
+            }
             Predicate::Lost(Loss::DaemonEnded) => format!("the daemon ended unexpectedly on {names}"),
             Predicate::Lost(Loss::DaemonReplaced) => {
                 format!("the daemon was upgraded or replaced on {names}")
@@ -92,6 +95,10 @@ pub(super) fn failure(operation: &Operation, failure: &Failure) -> String {
         String::from_iter(alarm),
         part(": ", &reason)
     )
+}
+
+pub(super) fn sick_host(node: &str, resources: &BTreeSet<String>) -> String {
+    format!("{node} could not complete operations: those of {} timed out or could not run", list(resources))
 }
 
 /// What a successful operation does, and that in words. `None` if it changes nothing.

@@ -3,10 +3,13 @@
 use commands::colour::{self, Colour};
 use commands::{clock, plain};
 use view::incidents::record::Gap;
-use view::incidents::{Incident, Outage, Step, where_to_ask};
+use view::incidents::{Incident, Outage, Step, Unexplained, where_to_ask};
 
 /// So many gaps are listed, the longest first.
 const MAX_GAPS: usize = 8;
+
+/// So many errors are listed, the newest ones.
+const MAX_ERRORS: usize = 20;
 
 pub(super) fn moment(time_ms: u64) -> String {
     format!("{} {}", clock::day(time_ms), clock::time_of_day(time_ms).split('.').next().unwrap_or_default())
@@ -46,6 +49,25 @@ pub(super) fn incident(it: &Incident) {
     }
     it.unknown.iter().for_each(|it| println!("  Unknown: {}", plain(it)));
     it.prevention.iter().for_each(|it| println!("  -> {}", plain(it)));
+    println!();
+}
+
+pub(super) fn errors(all: &[Unexplained]) {
+    if all.is_empty() {
+        return;
+    }
+    let (older, newest) = all.split_at(all.len().saturating_sub(MAX_ERRORS));
+    println!("{}", paint(Colour::Yellow, "Errors that no incident explains:"));
+    if !older.is_empty() {
+        println!("  {} older ones; --json lists all", older.len());
+    }
+    for Unexplained { quote, first_ms, count } in newest {
+        let last = moment_after(*first_ms, quote.time_ms);
+        let notes =
+            (*count > 1).then(|| format!("{count} times until {last}")).into_iter().chain(quote.place());
+        let notes = paint(Colour::Dim, &format!("({})", plain(&Vec::from_iter(notes).join(", "))));
+        println!("  {}  {}  {notes}", paint(Colour::Dim, &moment(*first_ms)), plain(&quote.words()));
+    }
     println!();
 }
 

@@ -46,10 +46,21 @@ impl EventLogs {
     }
 
     /// From the records of these nodes.
-    pub fn incidents(&self, records: &[String], node: &Node, since: u64, now: u64) -> Value {
+    fn past(&self, records: &[String], node: &Node, now: u64) -> Past {
         let events = records.iter().filter_map(|it| self.stored.get(it)).flatten().cloned().collect();
         let mut past = Past::of_events(events, Some(&document(node)), now);
         past.context.detection_ms = Some(DETECTION);
+        past
+    }
+
+    /// Those of all incidents that are shown by default.
+    pub fn causes(&self, records: &[String], node: &Node, now: u64) -> Vec<String> {
+        let all = self.past(records, node, now).incidents(&(0..=u64::MAX));
+        all.into_iter().filter(|it| it.is_notable()).map(|it| it.cause).collect()
+    }
+
+    pub fn incidents(&self, records: &[String], node: &Node, since: u64, now: u64) -> Value {
+        let past = self.past(records, node, now);
         let gaps = Vec::from_iter(past.record.gaps.iter().filter(|it| !it.is_cluster_down));
         json!({ "gaps": gaps, "incidents": past.incidents(&(since..=now)) })
     }

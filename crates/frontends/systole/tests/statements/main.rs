@@ -152,3 +152,50 @@ fn each_kind_of_false_statement_is_found() {
     let blame = |it: &mut Value| each(it, "incidents", |it| it["kind"] = "split".into());
     assert_eq!(failing("fail web", blame), [Check::WrongCause]);
 }
+
+/// The causes that node1's record alone and all records give after each step.
+fn causes(scenario: &str, truth: &Truth) -> Vec<Vec<String>> {
+    let (mut logs, mut all) = (answers::EventLogs::default(), Vec::new());
+    let mut look = |Look { world, truth, is_repaired, time, .. }: Look<'_>| {
+        logs.update(world);
+        let Some(node) = world.hosts.values().find_map(|it| it.node.as_ref()).filter(|_| is_repaired) else {
+            return;
+        };
+        all.extend([&truth.nodes[..1], &truth.nodes].map(|records| logs.causes(records, node, time)));
+    };
+    observe(scenario, truth.clone(), &mut look).unwrap_or_else(|fault| panic!("{fault}\n{scenario}"));
+    all
+}
+
+const FAULTS: [&str; 7] = [
+    "fail web",
+    "power off node1",
+    "split node2",
+    "stop node1",
+    "kill node3",
+    "fence node2",
+    "outage 90s node1 node2 node3",
+];
+
+#[test]
+fn a_stepped_clock_or_a_long_token_changes_no_cause() {
+    let (scenario, truth) =
+        (1..).map(deck::draw).find(|it| it.1.nodes.len() == 3).expect("some seed has three");
+    let setup = scenario.split_inclusive("recover\n").next().unwrap_or_default();
+    for fault in FAULTS {
+        let of = |before: &str, during: &str| {
+            let steps = format!("{before}\nafter 5s {fault}\nafter 2s {during}\nafter 2m heal\nrecover\n");
+            causes(&format!("{setup}boot takes 3m\n{steps}"), &truth)
+        };
+        let right = "clock node1 0s ahead";
+        let usual = of(right, right);
+        assert!(usual.last().is_some_and(|it| !it.is_empty()), "{fault}");
+        assert_eq!(of("detection takes 30s", right), usual, "{fault} with a long token");
+        for step in
+            ["clock node1 2h ahead", "clock node1 2h behind", "clock node2 7s behind", "clock node3 3m ahead"]
+        {
+            assert_eq!(of(step, right), usual, "{step} before {fault}");
+            assert_eq!(of(right, step), usual, "{step} during {fault}");
+        }
+    }
+}

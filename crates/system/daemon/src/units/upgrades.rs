@@ -16,7 +16,7 @@ use cluster::watch::{Alarm, WatchKind, WatchReport};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
-use view::health::hosts::PACKAGE_UPGRADE;
+use view::health::hosts::{PACKAGE_UPGRADE, RUNS_AFTER_UPGRADE, STOPPED_FOR_UPGRADE};
 use view::health::last_copy::Placement;
 
 use super::Units;
@@ -70,7 +70,7 @@ fn issue(id: &str, left: Duration) -> HostIssue {
         PACKAGE_UPGRADE,
         "",
         Impact::Outage,
-        format!("{id} is stopped for a package upgrade, and its recovery waits until {end} at the latest"),
+        format!("{id} {STOPPED_FOR_UPGRADE}, and its recovery waits until {end} at the latest"),
         format!("let the package manager finish, or move the service now with 'systole resource move {id}'"),
     )
 }
@@ -179,7 +179,7 @@ impl Units {
         let cause = match result {
             Ok(()) => {
                 self.upgrades.note_active(&resource);
-                self.log(Severity::Notice, format!("{resource} runs again after a package upgrade"));
+                self.log(Severity::Notice, format!("{resource} {RUNS_AFTER_UPGRADE}"));
                 "a package upgrade has ended".to_owned()
             }
             Err(reason) => {

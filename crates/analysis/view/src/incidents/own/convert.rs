@@ -71,6 +71,7 @@ fn failure(it: &events::Operation<'_>, now: u64) -> Failure {
         exit_code: it.exit_code.filter(|code| it.is_done() || *code != 0),
         reason,
         has_timed_out: it.has_timed_out(),
+        is_unanswered: !it.is_done(),
         // Systole ends an agent at its timeout
         timeout_ms: it.timeout_ms.or(it.executed_ms).filter(|it| *it > 0),
         was_promoted: it.expected == Some(PROMOTED) || it.exit_code == Some(FAILED_PROMOTED),

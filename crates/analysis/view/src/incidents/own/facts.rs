@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::Severity;
-use api::events::{Configured, Data, End, Fence, Joined, Planned, View};
+use api::events::{Configured, Data, End, Fence, Joined, Operation, Planned};
 
 use super::convert::{by, change, difference, known, operation, owned, start};
-use super::runs::{Runs, SAME_TIME};
-use super::{MAX_DELAY, Witnessed, sides};
-use crate::incidents::record::{Fact, Loss, Quote, Record, What};
+use super::runs::{Entry, Membership, Runs};
+use super::{LAG, MIN_SKEW, Witnessed, legacy, sides};
+use crate::health::hosts::{RUNS_AFTER_UPGRADE, STOPPED_FOR_UPGRADE};
+use crate::incidents::record::{self, Fact, Loss, Quote, Record, What};
 use crate::incidents::{Context, configured};
+use crate::preview::duration;
 
 /// A change of these can concern any resource.
 const SECTIONS: [&str; 3] = ["crm_config", "rsc_defaults", "op_defaults"];
@@ -22,20 +24,26 @@ struct Translator<'a, 'e> {
     context: &'a Context,
     record: Record,
     now: u64,
-    leaving: BTreeSet<&'e str>,
+    /// The nodes that have left in order, and have not started since.
+    stopped: BTreeSet<String>,
     /// The nodes that the cluster has lost.
     absent: BTreeSet<String>,
     /// Those whose failover has been summed up.
     summarized: BTreeSet<&'e str>,
     /// By node and name: the last value, and when it was set.
     attributes: BTreeMap<(&'e str, &'e str), (&'e str, u64)>,
-    /// The files of scheduler inputs, by the number of the transition and the time.
-    inputs: BTreeMap<(&'e str, u64), &'e str>,
+    /// When an action was last dispatched, by its resource and node.
+    dispatched: BTreeMap<(&'e str, &'e str), u64>,
+    /// By the id of an event: the file with the input of a plan, and when an operation's own node saw its result.
+    inputs: BTreeMap<usize, &'e str>,
+    results: BTreeMap<usize, u64>,
 }
 
 pub(super) fn translate<'e>(runs: &Runs<'e>, events: &[Witnessed<'_, 'e>], context: &Context) -> Record {
-    let inputs = events.iter().filter_map(|it| match it.entry.data {
-        Data::PlanInput { transition, file } => Some(((transition, it.entry.time), file)),
+    let results = runs.all().flat_map(|it| &it.entries).filter_map(|entry| match &entry.data {
+        Data::Operation(it) if it.executor == entry.event.node => {
+            Some((entry.id, entry.corrected(it.ended_ms?)))
+        }
         _ => None,
     });
     let mut translator = Translator {
@@ -43,17 +51,24 @@ pub(super) fn translate<'e>(runs: &Runs<'e>, events: &[Witnessed<'_, 'e>], conte
         context,
         record: Record::default(),
         now: 0,
-        leaving: BTreeSet::new(),
+        stopped: BTreeSet::new(),
         absent: BTreeSet::new(),
         summarized: BTreeSet::new(),
         attributes: BTreeMap::new(),
-        inputs: inputs.collect(),
+        dispatched: BTreeMap::new(),
+        inputs: inputs(events),
+        results: results.collect(),
     };
-    translator.record.facts.extend(
-        runs.starts.values().flat_map(BTreeMap::values).map(|it| Fact::at(runs.first_sign(it), start(it))),
-    );
-    for event in events {
-        translator.now = event.entry.time;
+    let mut launches = Vec::from_iter(runs.launches.values().flatten());
+    launches.sort_by_key(|it| it.at);
+    let mut launches = launches.into_iter().peekable();
+    for event in events.iter().map(Some).chain([None]) {
+        while let Some(launch) = launches.next_if(|it| event.is_none_or(|event| it.at <= event.entry.at)) {
+            translator.now = launch.at.0;
+            translator.add(start(&launch.start));
+        }
+        let Some(event) = event else { break };
+        translator.now = event.entry.at.0;
         translator.of_any_side(event);
         if !event.is_outside {
             translator.of_cluster(event);
@@ -63,8 +78,31 @@ pub(super) fn translate<'e>(runs: &Runs<'e>, events: &[Witnessed<'_, 'e>], conte
     translator.record
 }
 
+/// The DC saves an input before or after its plan is delivered. The numbers begin again with each DC, and so with a join round.
+fn inputs<'e>(events: &[Witnessed<'_, 'e>]) -> BTreeMap<usize, &'e str> {
+    let mut found = BTreeMap::new();
+    for round in events.chunk_by(|_, next| !matches!(next.entry.data, Data::Joined(_))) {
+        let files = BTreeMap::from_iter(round.iter().filter_map(|it| match it.entry.data {
+            Data::PlanInput { transition, file } => Some(((transition, it.is_outside), file)),
+            _ => None,
+        }));
+        found.extend(round.iter().filter_map(|it| match it.entry.data {
+            Data::Planned(plan) => Some((it.entry.id, *files.get(&(plan.transition, it.is_outside))?)),
+            _ => None,
+        }));
+    }
+    found
+}
+
 impl<'e> Translator<'_, 'e> {
-    fn add(&mut self, what: What) {
+    fn add(&mut self, mut what: What) {
+        match &mut what {
+            What::Left { node } => _ = self.stopped.insert(node.clone()),
+            What::Joined { node } => _ = self.stopped.remove(node),
+            // its files say otherwise if they are from a backup, or from another node
+            What::Started(start) if self.stopped.remove(&start.node) => start.was_clean = Some(true),
+            _ => {}
+        }
         self.record.facts.push(Fact::at(self.now, what));
     }
 
@@ -77,9 +115,10 @@ impl<'e> Translator<'_, 'e> {
         let (writer, message) = (it.run.node, &it.entry.event.message);
         match &it.entry.data {
             Data::Operation(result) if !result.is_refused && (result.has_failed || result.is_done()) => {
-                let earliest_ms = self.runs.held_since(it.run, self.now, result).unwrap_or(self.now);
-                let what = What::Operation(operation(result, earliest_ms, self.now));
-                self.record.facts.push(Fact { time_ms: self.now, earliest_ms, what });
+                self.result(it, result)
+            }
+            Data::ActionStarted(action) if action.operation != "monitor" => {
+                self.dispatched.insert((action.resource, action.node), self.now);
             }
             Data::FenceDone(fence) if fence.action != "on" && !fence.has_failed => self.fenced(fence),
             Data::Evidence { resource, node } => self.record.quotes.push(Quote {
@@ -94,7 +133,7 @@ impl<'e> Translator<'_, 'e> {
                 self.lose(writer, Some(self.now), Loss::DaemonReplaced)
             }
             Data::Exiting { has_lost_corosync: true, .. } => {
-                self.lose(writer, Some(self.now), Loss::CorosyncEnded)
+                self.lose(writer, Some(self.now), Loss::CorosyncLost)
             }
             Data::Exiting { end: End::Failed, reason, .. } => {
                 self.note(writer, &format!("the daemon of {writer} exited: {reason}"), true)
@@ -102,27 +141,72 @@ impl<'e> Translator<'_, 'e> {
             Data::View(view)
                 if it.is_outside && !it.was_outside && view.lost.iter().any(sides::has_vanished) =>
             {
-                let heard = view
-                    .lost
-                    .iter()
-                    .filter_map(|it| it.last_heard_ms)
-                    .min()
-                    .map(|it| self.runs.corrected(writer, it));
-                let last_seen = heard.max(sides::silent_since(it.run, self.now, None));
+                let heard = view.lost.iter().filter_map(|it| it.last_heard_ms).min();
+                let last_seen = heard.map(|heard| it.entry.corrected(heard));
                 view.members.iter().for_each(|node| self.lose(node, last_seen, Loss::CutOff));
             }
             Data::Configured(change) => self.configured(change),
+            Data::Other if it.entry.event.kind == "daemon" => self.upgrade(writer, message),
             _ => {}
+        }
+    }
+
+    /// Monitors succeed while a package upgrade has stopped a unit, so only its host records that.
+    fn upgrade(&mut self, node: &str, message: &str) {
+        let Some((name, text)) = message.split_once(' ') else { return };
+        let id = cib::base_name(name);
+        let (action, began_ms) = if text.starts_with(STOPPED_FOR_UPGRADE) {
+            let text = format!("a package upgrade stopped {id} on {node}");
+            self.add(What::Requested { text, resource: known(id) });
+            let interval = self.context.services.get(id).and_then(|it| it.interval_ms);
+            ("stop", self.now.saturating_sub(interval.unwrap_or(0)))
+        } else if text == RUNS_AFTER_UPGRADE {
+            ("start", self.now.saturating_sub(LAG))
+        } else {
+            return;
+        };
+        self.add(What::Operation(record::Operation {
+            resource: id.to_owned(),
+            node: node.to_owned(),
+            action: action.to_owned(),
+            interval_ms: Some(0),
+            began_ms: Some(began_ms),
+            outcome: record::Outcome::Ok,
+        }));
+    }
+
+    /// Corosync delivers nothing while a member is silent, so a result can be much older than its event.
+    fn result(&mut self, it: &Witnessed<'_, 'e>, result: &Operation<'e>) {
+        let (arrived, own) = (self.now, self.results.get(&it.entry.id).copied());
+        // without its node's record, a late result cannot be told from a clock that is behind
+        let stated = || Some(self.runs.clock_of(result.executor, it.entry).corrected(result.ended_ms?));
+        let earliest_ms = own.or_else(stated).map(|ended| {
+            let dispatched = self.dispatched.get(&(result.resource, result.node));
+            ended.max(dispatched.copied().filter(|_| result.action != "monitor").unwrap_or(0)).min(arrived)
+        });
+        let earliest_ms = earliest_ms.or_else(|| legacy::held_since(self.runs, it.run, it.entry, result));
+        let earliest_ms = earliest_ms.unwrap_or(arrived);
+        let time_ms = if own.is_some() && arrived - earliest_ms >= MIN_SKEW { earliest_ms } else { arrived };
+        let what = What::Operation(operation(result, earliest_ms, time_ms));
+        self.record.facts.push(Fact { time_ms, earliest_ms, what });
+        if result.has_failed && arrived - time_ms > LAG {
+            let text = format!(
+                "the cluster got this result of {} with a delay of {}",
+                result.resource,
+                duration(arrived - time_ms)
+            );
+            self.note(result.resource, &text, true);
         }
     }
 
     fn of_cluster(&mut self, it: &Witnessed<'_, 'e>) {
         let event = it.entry.event;
         match &it.entry.data {
-            Data::View(view) => self.view(it, view),
+            Data::View(_) => {
+                it.run.views_from(it.entry.at).iter().take(1).for_each(|view| self.view(it, view))
+            }
             Data::Joined(joined) => self.joined(joined),
             Data::ShutdownRequested { node, asker } => {
-                self.leaving.insert(node);
                 self.add(What::ShutdownRequested { node: (*node).to_owned(), by: by(asker) });
             }
             Data::Requested { .. } => {
@@ -132,7 +216,7 @@ impl<'e> Translator<'_, 'e> {
                 let before = self.attributes.insert((node, name), (value, self.now)).map_or("", |it| it.0);
                 self.attribute([node, name, before, value]);
             }
-            Data::Planned(plan) => self.planned(plan),
+            Data::Planned(plan) => self.planned(it.entry, plan),
             Data::Quorum(has_quorum) => self.add(What::Quorum(*has_quorum)),
             Data::Settled => self.add(What::Idle),
             Data::FenceStarted(fence) if fence.action != "on" && fence.client != EARLY_FENCING => {
@@ -174,22 +258,19 @@ impl<'e> Translator<'_, 'e> {
         self.add(What::Attribute { node, name, before, value });
     }
 
-    fn view(&mut self, it: &Witnessed<'_, 'e>, view: &View<'e>) {
+    fn view(&mut self, it: &Witnessed<'_, 'e>, own: &Membership<'e>) {
+        let view = &own.view;
         // a node that has stalled notices late that the others went on
         let was_absent = self.absent.contains(it.run.node);
         if was_absent && view.came.is_empty() {
             return;
         }
         for end in &view.lost {
-            if self.runs.is_replaced_already(it.run, self.now, end) {
-                continue;
-            }
             self.absent.insert(end.node.clone());
             self.summarized.remove(&*end.node);
-            self.add(self.runs.departure(it.run, self.now, end, self.leaving.contains(&*end.node)));
+            self.add(self.runs.departure(it.run, own, end));
         }
         for node in if it.was_outside || was_absent { &view.members } else { &view.came } {
-            self.leaving.remove(node);
             self.absent.remove(*node);
             self.add(What::Joined { node: (*node).to_owned() });
         }
@@ -245,17 +326,15 @@ impl<'e> Translator<'_, 'e> {
         facts.into_iter().for_each(|it| self.add(it));
     }
 
-    fn planned(&mut self, plan: &Planned<'e>) {
+    fn planned(&mut self, entry: &Entry<'e>, plan: &Planned<'e>) {
         for (name, node) in plan.unrecorded_attributes() {
-            let is_known = self.attributes.get(&(node, name)).is_some_and(|it| self.now - it.1 <= MAX_DELAY);
+            let is_known =
+                self.attributes.get(&(node, name)).is_some_and(|it| legacy::is_recent(self.now - it.1));
             if !is_known && self.context.is_decisive(name) {
                 self.attribute([node, name, "", ""]);
             }
         }
-        // the numbers begin again with each DC
-        let near = (plan.transition, self.now.saturating_sub(SAME_TIME))
-            ..=(plan.transition, self.now.saturating_add(MAX_DELAY));
-        let input = self.inputs.range(near).next().map(|it| (*it.1).to_owned());
+        let input = self.inputs.get(&entry.id).map(|it| (*it).to_owned());
         self.add(What::Decision { input, changes: plan.changes().into_iter().filter_map(change).collect() });
     }
 }

@@ -1,25 +1,35 @@
 //! Makes one record of the events of any number of Systole's nodes.
+//!
+//! An event states its daemon, its membership view and the number of its delivery in that view. Equal events, their order
+//! (`order`), the sides of a split (`sides`) and gaps (`coverage`) follow from that; clocks give the durations (`clocks`). For
+//! the events of releases before 0.6.0, `legacy` estimates what they do not state.
 
+mod clocks;
 mod convert;
 mod coverage;
 mod facts;
+mod legacy;
+mod order;
 mod runs;
 mod sides;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use api::Event;
 use api::events::Data;
 
-use self::runs::{Entry, Run, Runs, SAME_TIME};
+use self::runs::{Entry, Run, Runs};
 use super::Context;
 use super::record::{Fact, Record};
 
-/// A member that stalls can record an event so many milliseconds after the others.
-const MAX_DELAY: u64 = 60_000;
+/// A smaller difference between two clocks, in milliseconds, may be the delay of messages.
+const MIN_SKEW: u64 = 500;
 
-/// So many recent events with one text are compared.
-const MAX_REPEATS: usize = 100;
+/// Hosts that keep running notice one change of the membership within so many milliseconds of each other.
+const LAG: u64 = 3000;
+
+/// A daemon notes that it is alive at this interval, in milliseconds.
+const HEARTBEAT: u64 = 10_000;
 
 /// The events may be in any order, and may repeat.
 pub fn record<'e>(events: impl IntoIterator<Item = &'e Event>, context: &Context) -> Record {
@@ -34,7 +44,10 @@ pub fn record<'e>(events: impl IntoIterator<Item = &'e Event>, context: &Context
 
 /// Each event once, oldest first, although all members have recorded it.
 pub fn distinct<'e>(events: impl IntoIterator<Item = &'e Event>) -> Vec<&'e Event> {
-    merge(&Runs::new(events, &Context::default())).iter().map(|it| it.entry.event).collect()
+    let runs = Runs::new(events, &Context::default());
+    let mut all = Vec::from_iter(merge(&runs).into_iter().map(|it| it.entry).chain(&runs.remarks));
+    all.sort_by_key(|it| it.at);
+    all.into_iter().map(|it| it.event).collect()
 }
 
 /// An event with the standing of its writer.
@@ -42,49 +55,26 @@ pub fn distinct<'e>(events: impl IntoIterator<Item = &'e Event>) -> Vec<&'e Even
 struct Witnessed<'a, 'e> {
     entry: &'a Entry<'e>,
     run: &'a Run<'e>,
-    /// The members that the writer had, if that is on record.
-    members: Option<&'a [&'e str]>,
     /// The cluster went on without the writer, as of this event and as of the one before.
     is_outside: bool,
     was_outside: bool,
 }
 
-impl Witnessed<'_, '_> {
-    /// Whether a later event of another node, with the same text, is the same event.
-    fn is_echoed_by(&self, later: &Self) -> bool {
-        let knows = |one: &Self, other: &Self| one.members.is_none_or(|it| it.contains(&other.run.node));
-        let delay = later.entry.time - self.entry.time;
-        let was_there = later.run.from <= self.entry.time && knows(later, self);
-        knows(self, later) && (delay <= SAME_TIME || delay <= MAX_DELAY && was_there)
-    }
-}
-
 fn merge<'a, 'e>(runs: &'a Runs<'e>) -> Vec<Witnessed<'a, 'e>> {
     let mut all = Vec::new();
     for run in runs.all() {
-        let (mut members, mut is_outside) = (None, false);
+        let (mut views, mut is_outside) = (run.views.iter(), false);
         for entry in &run.entries {
             let was_outside = is_outside;
-            if let Data::View(view) = &entry.data {
-                (members, is_outside) = (Some(&view.members[..]), runs.is_outside(run, entry.time, view));
+            if matches!(entry.data, Data::View(_)) {
+                is_outside = views.next().is_some_and(|it| runs.is_outside(run, it));
             }
-            all.push(Witnessed { entry, run, members, is_outside, was_outside });
+            all.extend((!entry.is_repeat).then_some(Witnessed { entry, run, is_outside, was_outside }));
         }
     }
-    all.sort_by_key(|it| it.entry.time);
-    // by their text: the recent events, each with the nodes that have recorded it
-    let mut recent: BTreeMap<&str, Vec<(Witnessed<'_, '_>, BTreeSet<&str>)>> = BTreeMap::new();
-    all.retain(|it| {
-        if matches!(it.entry.data, Data::Started(_) | Data::Exiting { .. }) {
-            return true;
-        }
-        let same = recent.entry(&it.entry.event.message).or_default();
-        same.retain(|(first, _)| it.entry.time - first.entry.time <= MAX_DELAY);
-        same.drain(..same.len().saturating_sub(MAX_REPEATS));
-        let is_echo =
-            same.iter_mut().rev().any(|(first, nodes)| first.is_echoed_by(it) && nodes.insert(it.run.node));
-        same.extend((!is_echo).then(|| (*it, [it.run.node].into())));
-        !is_echo
-    });
+    all.sort_by_key(|it| (it.entry.at, it.run.is_excerpt, it.entry.seen_ms));
+    // the sides that a view unites describe it differently
+    let mut known = BTreeSet::new();
+    all.retain(|it| known.insert((it.entry.id, &it.entry.event.message)));
     all
 }

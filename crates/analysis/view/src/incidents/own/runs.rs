@@ -1,42 +1,66 @@
-//! The events of each node, divided into the runs of its daemon and put on one clock.
+//! The events of each node, divided into the runs of its daemon, and the starts of these runs.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use api::Event;
-use api::events::{Data, End, Start, View};
+use api::events::{Data, End, Position, Start, View};
 
+use super::order::{self, Moment, just_after, just_before};
+use super::{clocks, legacy};
 use crate::incidents::Context;
 
-/// Members record one event within so many milliseconds of each other.
-pub(super) const SAME_TIME: u64 = 2000;
-
-/// A daemon records its start within so many milliseconds of connecting to Corosync.
-pub(super) const STARTING: u64 = 5000;
-
-/// A longer pause in an excerpt of a record, in milliseconds, may hide a restart.
-const MAX_PAUSE: u64 = 15_000;
-
-/// A smaller difference between two clocks, in milliseconds, may be the delay of messages.
-const MIN_SKEW: u64 = 500;
-
-/// So many common events must agree on the difference between two clocks.
-const MIN_SAMPLES: usize = 3;
-
 pub(super) struct Entry<'e> {
-    pub time: u64,
     pub event: &'e Event,
     pub data: Data<'e>,
+    pub position: Option<Position<'e>>,
+    /// Equal for the records of one event.
+    pub id: usize,
+    /// It lacks a position, and another node seems to have recorded it first.
+    pub is_repeat: bool,
+    /// When its writer recorded it, and when it happened, on the common clock.
+    pub seen_ms: u64,
+    pub at: Moment,
 }
 
-/// From the start of a daemon to its end. Of a node whose record is missing, there may be the part that it sent to others.
+impl<'e> Entry<'e> {
+    fn new(event: &'e Event) -> Entry<'e> {
+        let (data, position, seen_ms) = (Data::of(event), Position::of(event), event.time_ms);
+        Entry { event, data, position, id: 0, is_repeat: false, seen_ms, at: (seen_ms, 0) }
+    }
+
+    /// From its writer's clock to the common one.
+    pub fn corrected(&self, time: u64) -> u64 {
+        time.saturating_add_signed(self.seen_ms.wrapping_sub(self.event.time_ms).cast_signed())
+    }
+
+    /// An excerpt, or a record of 0.4.0, shows a start only in a node's first view.
+    pub fn is_start(&self) -> bool {
+        match &self.data {
+            Data::View(view) => view.came.contains(&&*self.event.node),
+            other => matches!(other, Data::Started(_)),
+        }
+    }
+}
+
+/// A view as one member has recorded it, with its times on the common clock.
+pub(super) struct Membership<'e> {
+    pub at: Moment,
+    pub view: View<'e>,
+    /// At its end. A quorum device can vote later than the view begins.
+    pub has_quorum: bool,
+}
+
+/// From the start of a daemon to its end, or the part of that which is on record.
 #[derive(Default)]
 pub(super) struct Run<'e> {
     pub node: &'e str,
     pub entries: Vec<Entry<'e>>,
-    pub views: Vec<(u64, View<'e>)>,
-    /// Its first and last sign of life.
-    pub from: u64,
+    pub views: Vec<Membership<'e>>,
+    /// Its first event, and its last sign of life.
+    pub from: Moment,
     pub until: u64,
+    /// It ends with events that it has sent to others, so the daemon has gone on.
+    pub is_excerpt: bool,
     /// It has not ended, according to the latest CIB.
     pub is_running: bool,
     /// Its start is on record.
@@ -47,261 +71,232 @@ pub(super) struct Run<'e> {
 }
 
 impl<'e> Run<'e> {
-    fn new(node: &'e str, entries: Vec<Entry<'e>>) -> Run<'e> {
-        let mut run = Run { node, from: entries.first().map_or(0, |it| it.time), ..Run::default() };
-        for it in &entries {
-            run.until = it.time;
-            run.has_start |= it.is_start();
+    /// Derives the other fields from the entries, once those have their order.
+    fn summarize(&mut self) {
+        self.from = self.entries.first().map_or((0, 0), |it| it.at);
+        for it in &self.entries {
+            self.until = it.seen_ms;
+            self.has_start |= it.is_start();
             match &it.data {
-                Data::View(view) => run.views.push((it.time, view.clone())),
+                Data::View(view) => {
+                    let mut view = view.clone();
+                    view.lost
+                        .iter_mut()
+                        .flat_map(|it| &mut it.last_heard_ms)
+                        .for_each(|ms| *ms = it.corrected(*ms));
+                    // Corosync reports a loss and an arrival as two views
+                    let is_brief = |last: &&mut Membership<'_>| it.at.0.abs_diff(last.at.0) < super::MIN_SKEW;
+                    if let Some(last) = self.views.last_mut().filter(is_brief) {
+                        last.has_quorum |= view.is_quorate && view.lost.is_empty();
+                    }
+                    self.views.push(Membership { at: it.at, has_quorum: view.is_quorate, view });
+                }
+                Data::Quorum(has) => self.views.last_mut().into_iter().for_each(|it| it.has_quorum = *has),
                 Data::Exiting { end, has_lost_corosync, .. } => {
-                    (run.exit, run.has_lost_corosync) = (Some(*end), *has_lost_corosync)
+                    (self.exit, self.has_lost_corosync) = (Some(*end), *has_lost_corosync)
                 }
                 _ => {}
             }
         }
-        Run { entries, ..run }
     }
 
-    /// The views that were current at some time in a period.
-    pub fn views_in(&self, from: u64, to: u64) -> &[(u64, View<'e>)] {
-        let views = &self.views[..self.views.partition_point(|it| it.0 <= to)];
-        &views[views.partition_point(|it| it.0 < from).saturating_sub(1)..]
+    /// The view that was current at this moment, if any, and all later ones.
+    pub fn views_from(&self, at: Moment) -> &[Membership<'e>] {
+        &self.views[self.views.partition_point(|it| it.at <= at).saturating_sub(1)..]
     }
 
-    pub fn entries_in(&self, from: u64, to: u64) -> &[Entry<'e>] {
-        let entries = &self.entries[..self.entries.partition_point(|it| it.time <= to)];
-        &entries[entries.partition_point(|it| it.time < from)..]
+    /// The entries before this moment, and the others.
+    pub fn split_at(&self, at: Moment) -> (&[Entry<'e>], &[Entry<'e>]) {
+        self.entries.split_at(self.entries.partition_point(|it| it.at < at))
     }
 }
 
-impl Entry<'_> {
-    /// Before there was an event for it, a start showed only in a node's first view.
-    fn is_start(&self) -> bool {
-        match &self.data {
-            Data::View(view) => view.came.contains(&&*self.event.node),
-            other => matches!(other, Data::Started(_)),
-        }
-    }
+/// The start of a daemon, with its times on the common clock.
+pub(super) struct Launch {
+    pub at: Moment,
+    pub start: Start,
+    /// Otherwise only other nodes have recorded it.
+    pub is_own: bool,
 }
 
+#[derive(Default)]
 pub(super) struct Runs<'e> {
     /// Oldest first.
     pub of_node: BTreeMap<&'e str, Vec<Run<'e>>>,
-    /// The starts of each node's daemon by their time, also those that only others have recorded.
-    pub starts: BTreeMap<String, BTreeMap<u64, Start>>,
-    /// See [`excerpts`].
-    pub excerpts: BTreeSet<&'e str>,
-    /// What is added to the times of each node.
-    offsets: BTreeMap<&'e str, i64>,
+    /// By node, oldest first.
+    pub launches: BTreeMap<String, Vec<Launch>>,
+    /// Messages that belong to no run, such as those of a daemon before it has started.
+    pub remarks: Vec<Entry<'e>>,
 }
 
 impl<'e> Runs<'e> {
     pub fn new(events: impl IntoIterator<Item = &'e Event>, context: &Context) -> Runs<'e> {
-        let mut records: BTreeMap<&str, Vec<Entry<'_>>> = BTreeMap::new();
-        for event in events {
-            records.entry(&event.node).or_default().push(Entry {
-                time: event.time_ms,
-                event,
-                data: Data::of(event),
-            });
+        let mut entries = Vec::from_iter(events.into_iter().map(Entry::new));
+        let is_old = entries.iter().any(|it| it.position.is_none() && it.data != Data::Other);
+        if is_old {
+            legacy::correct_clocks(&mut entries);
         }
-        for entries in records.values_mut() {
-            entries.sort_by_key(|it| (it.time, it.event.sequence));
-            entries.dedup_by(|one, other| one.event == other.event);
+        let (placed, unplaced): (Vec<_>, Vec<_>) = entries.into_iter().partition(|it| it.position.is_some());
+        let (mut all, mut runs) = (divide(placed), Runs::default());
+        match is_old {
+            true => all.extend(legacy::divide(unplaced)),
+            false => runs.remarks = unplaced,
         }
-        let excerpts = excerpts(&records);
-        let offsets = offsets(&records, &excerpts);
-        let mut runs = Runs { of_node: BTreeMap::new(), starts: BTreeMap::new(), excerpts, offsets };
-        for (node, mut entries) in records {
-            for it in &mut entries {
-                it.time = runs.corrected(node, it.time);
-                match &it.data {
-                    Data::Started(start) => runs.add_start(start),
-                    Data::Joined(joined) => joined.starts.iter().for_each(|it| runs.add_start(it)),
-                    _ => {}
-                }
-            }
-            let max_pause = if runs.excerpts.contains(node) { MAX_PAUSE } else { u64::MAX };
-            runs.of_node
-                .insert(node, divide(entries, max_pause).into_iter().map(|it| Run::new(node, it)).collect());
+        let count = order::identify(&mut all);
+        clocks::align(&mut all);
+        if is_old {
+            legacy::convert(&mut all);
         }
-        for (node, own) in runs.of_node.iter_mut().filter(|it| !runs.excerpts.contains(it.0)) {
-            complete(own, runs.starts.entry((*node).to_owned()).or_default());
-            if let Some(last) = own.last_mut().filter(|it| it.exit.is_none()) {
-                let has_successor = runs.starts[*node].last_key_value().is_some_and(|it| *it.0 > last.until);
+        order::arrange(&mut all, count);
+        all.iter_mut().for_each(Run::summarize);
+        all.sort_by_key(|it| it.from);
+        all.into_iter().for_each(|it| runs.of_node.entry(it.node).or_default().push(it));
+        runs.launches = runs.recorded_launches();
+        for (node, own) in &mut runs.of_node {
+            let launches = runs.launches.entry((*node).to_owned()).or_default();
+            complete(own, launches);
+            if let Some(last) = own.last_mut().filter(|it| it.exit.is_none() && !it.is_excerpt) {
+                let has_successor = launches.last().is_some_and(|it| it.at.0 > last.until);
                 last.is_running = !has_successor && context.nodes.get(*node) == Some(&true);
             }
         }
         runs
     }
 
-    pub fn corrected(&self, node: &str, time: u64) -> u64 {
-        time.saturating_add_signed(self.offsets.get(node).copied().unwrap_or(0))
+    fn recorded_launches(&self) -> BTreeMap<String, Vec<Launch>> {
+        // by the node and its own time of the start
+        let mut found: BTreeMap<(&str, u64), Launch> = BTreeMap::new();
+        for (run, entry) in self.all().flat_map(|run| run.entries.iter().map(move |it| (run, it))) {
+            let Data::Started(start) = &entry.data else { continue };
+            let before = self.around(run.node, just_before(run.from)).0.and_then(|it| it.entries.last());
+            let corrected = corrected(start, entry, before.unwrap_or(entry));
+            let at = (corrected.started_ms, i64::MIN).min(just_before(entry.at));
+            found.insert((run.node, start.started_ms), Launch { at, start: corrected, is_own: true });
+        }
+        for run in self.all() {
+            // a daemon has started after its predecessor was lost, and before it came
+            let (mut lost, mut came, mut view_at) = (BTreeMap::new(), BTreeMap::new(), None);
+            for entry in &run.entries {
+                if let Data::View(view) = &entry.data {
+                    lost.extend(view.lost.iter().map(|it| (&*it.node, entry.at)));
+                    came.extend(view.came.iter().map(|it| (*it, entry.at)));
+                    view_at = Some(entry.at);
+                }
+                let Data::Joined(joined) = &entry.data else { continue };
+                for start in &joined.starts {
+                    let latest = just_before(came.get(&*start.node).copied().or(view_at).unwrap_or(entry.at));
+                    let launch = found.entry((&start.node, start.started_ms)).or_insert_with(|| {
+                        let clock = self.clock_of(&start.node, entry);
+                        let earliest = lost.get(&*start.node).map_or((0, 0), |it| just_after(*it));
+                        let start = corrected(start, clock, clock);
+                        Launch { at: earliest.max((start.started_ms, 0)), start, is_own: false }
+                    });
+                    launch.at = launch.at.min(latest);
+                }
+                came.retain(|node, _| !joined.members.contains(node));
+            }
+        }
+        let mut all = BTreeMap::<String, Vec<Launch>>::new();
+        for ((node, _), mut it) in found {
+            it.start.last_alive_ms = it.start.last_alive_ms.map(|time| time.min(it.at.0));
+            it.start.booted_ms.take_if(|_| it.start.started_ms.abs_diff(it.at.0) > super::LAG);
+            all.entry(node.to_owned()).or_default().push(it);
+        }
+        all.values_mut().for_each(|it| it.sort_by_key(|it| it.at));
+        all
     }
 
-    fn add_start(&mut self, start: &Start) {
-        let corrected = |time| self.corrected(&start.node, time);
-        let start = Start {
-            started_ms: corrected(start.started_ms),
-            booted_ms: start.booted_ms.map(corrected),
-            last_alive_ms: start.last_alive_ms.map(corrected),
-            ..start.clone()
-        };
-        self.starts.entry(start.node.clone()).or_default().insert(start.started_ms, start);
-    }
-
-    /// The others can see a new daemon shortly before it records its start.
-    pub fn first_sign(&self, start: &Start) -> u64 {
-        let previous = self.starts.get(&start.node).and_then(|it| it.range(..start.started_ms).next_back());
-        let after = start
-            .last_alive_ms
-            .max(previous.map(|it| *it.0))
-            .unwrap_or(0)
-            .max(start.started_ms.saturating_sub(STARTING));
-        let arrival = |run: &Run<'_>| {
-            let mut entries = run.entries_in(after.saturating_add(1), start.started_ms).iter();
-            let last = entries.rfind(|it| matches!(it.data, Data::View(_) | Data::Joined(_)))?;
-            matches!(&last.data, Data::View(it) if it.came.contains(&&*start.node) && !it.came.contains(&run.node)).then_some(last.time)
-        };
-        let runs = self.of_node.keys().filter_map(|node| self.around(node, start.started_ms).0);
-        runs.filter_map(arrival).min().unwrap_or(start.started_ms)
+    /// The node's last entry before this one. Without any, its clock is taken to be that of the writer.
+    pub fn clock_of<'a>(&'a self, node: &str, entry: &'a Entry<'e>) -> &'a Entry<'e> {
+        self.around(node, entry.at).0.and_then(|it| it.split_at(entry.at).0.last()).unwrap_or(entry)
     }
 
     pub fn all(&self) -> impl Iterator<Item = &Run<'e>> {
         self.of_node.values().flatten()
     }
 
-    /// The last run of a node that had begun at this time, and the one after it.
-    pub fn around(&self, node: &str, time: u64) -> (Option<&Run<'e>>, Option<&Run<'e>>) {
+    /// The runs of a node that had begun at this moment, and the later ones.
+    pub fn split_at(&self, node: &str, at: Moment) -> (&[Run<'e>], &[Run<'e>]) {
         let runs = self.of_node.get(node).map_or(&[][..], Vec::as_slice);
-        let (before, after) = runs.split_at(runs.partition_point(|it| it.from <= time));
+        runs.split_at(runs.partition_point(|it| it.from <= at))
+    }
+
+    /// The last run of a node that had begun at this moment, and the one after it.
+    pub fn around(&self, node: &str, at: Moment) -> (Option<&Run<'e>>, Option<&Run<'e>>) {
+        let (before, after) = self.split_at(node, at);
         (before.last(), after.first())
     }
 
-    pub fn alive_at(&self, time: u64) -> impl Iterator<Item = &Run<'e>> {
-        self.of_node
-            .keys()
-            .filter_map(move |node| self.around(node, time).0.filter(|it| it.until >= time || it.is_running))
+    pub fn alive_at(&self, at: Moment) -> impl Iterator<Item = &Run<'e>> {
+        let runs = self.of_node.keys().filter_map(move |node| self.around(node, at).0);
+        runs.filter(move |it| it.until >= at.0 || it.is_running)
+    }
+
+    /// The first start of a node's daemon after this moment.
+    pub fn launch_after(&self, node: &str, at: Moment) -> Option<&Launch> {
+        let all = self.launches.get(node)?;
+        all.get(all.partition_point(|it| it.at <= at))
     }
 }
 
-/// The nodes of which there may be only the events that they sent to others. Some kinds are never sent, and a receiver has those.
-fn excerpts<'e>(records: &BTreeMap<&'e str, Vec<Entry<'e>>>) -> BTreeSet<&'e str> {
-    let is_private = |it: &Entry<'_>| matches!(&*it.event.kind, "daemon" | "plan-input");
-    let nodes = BTreeSet::from_iter(records.iter().filter(|it| !it.1.iter().any(is_private)).map(|it| *it.0));
-    if nodes.len() < records.len() { nodes } else { BTreeSet::new() }
+/// `clock` and `before`: entries with the clocks of the new daemon and of its predecessor.
+fn corrected(start: &Start, clock: &Entry<'_>, before: &Entry<'_>) -> Start {
+    Start {
+        started_ms: clock.corrected(start.started_ms),
+        booted_ms: start.booted_ms.map(|it| clock.corrected(it)),
+        last_alive_ms: start.last_alive_ms.map(|it| before.corrected(it)),
+        ..start.clone()
+    }
 }
 
-/// Sequence numbers begin again in each run, but within one they are not quite in the order of the times.
-fn divide(entries: Vec<Entry<'_>>, max_pause: u64) -> Vec<Vec<Entry<'_>>> {
-    let (mut runs, mut current) = (Vec::new(), Vec::<Entry<'_>>::new());
+/// One run for each incarnation, or for each range of it that excerpts cover.
+fn divide(mut entries: Vec<Entry<'_>>) -> Vec<Run<'_>> {
+    fn daemon<'e>(it: &Entry<'e>) -> (&'e str, Option<&'e str>) {
+        (&it.event.node, it.position.map(|it| it.incarnation))
+    }
+    let excerpt = |it: &Entry<'_>| it.position.and_then(|it| it.excerpt);
+    entries.sort_by_key(|it| (daemon(it), it.event.sequence, excerpt(it)));
+    entries.dedup_by_key(|it| (daemon(it), it.event.sequence));
+    let (mut runs, mut reached) = (Vec::<Run<'_>>::new(), 0_u64);
     for entry in entries {
-        let has_begun = |it: &Entry<'_>| match it.data {
-            Data::Other => false,
-            Data::Started(_) => matches!(entry.data, Data::Started(_)),
-            _ => true,
-        };
-        let is_break = current.last().is_some_and(|it| {
-            let counts_anew = entry.event.sequence < it.event.sequence / 2;
-            entry.time - it.time > if counts_anew { SAME_TIME } else { max_pause }
+        let (range, sequence) = (excerpt(&entry), entry.event.sequence);
+        let (first, last) = range.unwrap_or((sequence, sequence));
+        let goes_on = runs.last().is_some_and(|it| {
+            let is_covered = range.is_none() && !it.is_excerpt || first <= reached.saturating_add(1);
+            daemon(&it.entries[0]) == daemon(&entry) && is_covered
         });
-        if is_break || entry.is_start() && current.iter().any(has_begun) {
-            runs.push(std::mem::take(&mut current));
+        reached = if goes_on { reached.max(last) } else { last };
+        runs.extend((!goes_on).then(|| Run { node: &entry.event.node, ..Run::default() }));
+        if let Some(run) = runs.last_mut() {
+            run.is_excerpt = range.is_some();
+            run.entries.push(entry);
         }
-        current.push(entry);
     }
-    runs.push(current);
     runs
 }
 
 /// Lets the runs of a node and its recorded starts add to each other.
-fn complete(runs: &mut [Run<'_>], starts: &mut BTreeMap<u64, Start>) {
+fn complete(runs: &mut [Run<'_>], launches: &mut Vec<Launch>) {
     for index in 1..runs.len() {
         let [before, run] = &mut runs[index - 1..=index] else { continue };
-        let recorded = run.entries.iter().find_map(|it| match &it.data {
-            Data::Started(start) => {
-                Some(start.started_ms.saturating_add(it.time).saturating_sub(it.event.time_ms))
-            }
-            _ => None,
-        });
-        let is_known = recorded.is_none() && starts.range(before.until..=run.from).next().is_some();
-        if !run.has_start || is_known {
+        if !run.has_start || before.is_excerpt || run.is_excerpt {
             continue;
         }
-        let started_ms = recorded.unwrap_or(run.from);
-        let start = starts.entry(started_ms).or_insert_with(|| Start {
-            node: run.node.to_owned(),
-            started_ms,
-            ..Start::default()
-        });
-        before.until = before.until.max(start.last_alive_ms.unwrap_or(0).min(run.from));
+        let first_view = run.views.first().map_or(run.from, |it| it.at);
+        let mut next = launches.partition_point(|it| it.at <= first_view);
+        if launches[..next].last().is_none_or(|it| it.at <= before.from) {
+            let start = Start { node: run.node.to_owned(), started_ms: run.from.0, ..Start::default() };
+            launches.insert(next, Launch { at: just_before(run.from), start, is_own: false });
+            next += 1;
+        }
+        let start = &mut launches[next - 1].start;
+        before.until = before.until.max(start.last_alive_ms.unwrap_or(0).min(run.from.0));
         start.last_alive_ms = Some(before.until);
-        let was_leaving = || {
-            before
-                .entries
-                .iter()
-                .any(|it| matches!(it.data, Data::ShutdownRequested { node, .. } if node == run.node))
-        };
+        let is_leaving =
+            |it: &Entry<'_>| matches!(it.data, Data::ShutdownRequested { node, .. } if node == run.node);
         if start.previous == End::Unknown {
-            start.previous =
-                before.exit.unwrap_or_else(|| if was_leaving() { End::Unknown } else { End::Abrupt });
+            let assumed = || if before.entries.iter().any(is_leaving) { End::Unknown } else { End::Abrupt };
+            start.previous = before.exit.unwrap_or_else(assumed);
         }
-    }
-}
-
-/// Compares each record with the longest, by the joins and plans that occur once in both.
-fn offsets<'e>(
-    records: &BTreeMap<&'e str, Vec<Entry<'e>>>,
-    excerpts: &BTreeSet<&str>,
-) -> BTreeMap<&'e str, i64> {
-    let is_mark = |it: &&Entry<'e>| match it.data {
-        Data::Joined(_) | Data::Configured(_) => true,
-        // transition numbers repeat, and an excerpt has what its receiver missed: there, an equal text is another plan
-        Data::Planned(_) => !excerpts.contains(&*it.event.node),
-        _ => false,
-    };
-    let marks = |entries: &[Entry<'e>]| {
-        let mut times: BTreeMap<&'e str, Option<u64>> = BTreeMap::new();
-        for it in entries.iter().filter(is_mark) {
-            times.entry(&it.event.message).and_modify(|it| *it = None).or_insert(Some(it.time));
-        }
-        times
-    };
-    let reference = records.values().map(|it| marks(it)).max_by_key(BTreeMap::len).unwrap_or_default();
-    let offset = |entries| {
-        let difference = |(text, time): (&str, Option<u64>)| {
-            Some((*reference.get(text)?)?.wrapping_sub(time?).cast_signed())
-        };
-        let mut all = Vec::from_iter(marks(entries).into_iter().filter_map(difference));
-        all.sort_unstable();
-        let median = *all.get(all.len() / 2)?;
-        let agreeing = all.iter().filter(|it| it.abs_diff(median) <= SAME_TIME).count();
-        (agreeing >= MIN_SAMPLES && median.unsigned_abs() >= MIN_SKEW).then_some(median)
-    };
-    records.iter().filter_map(|(node, entries)| Some((*node, offset(entries)?))).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn plans_that_only_have_the_same_text_do_not_shift_a_clock() {
-        let is_shifted = |times: [u64; 3], is_excerpt: bool| {
-            let plan = |(number, time)| {
-                format!(
-                    "{number}000@node1 planned transition={number}\n{time}000@node2 planned transition={number}\n"
-                )
-            };
-            let mut events = api::events::from_text(&String::from_iter((1..).zip(times).map(plan)));
-            if is_excerpt {
-                events.iter_mut().find(|it| it.node == "node1").unwrap().kind = "daemon".to_owned();
-            }
-            !Runs::new(&events, &Context::default()).offsets.is_empty()
-        };
-        assert!(is_shifted([45, 46, 47], false));
-        assert!(!is_shifted([45, 46, 900], false));
-        assert!(!is_shifted([45, 46, 47], true));
     }
 }

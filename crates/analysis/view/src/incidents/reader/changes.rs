@@ -62,7 +62,7 @@ impl<'r> Reader<'r> {
         if self.causes[index].incident.kind == Kind::Join {
             self.advise(index, advice::of_return(change, self.context));
         }
-        if !matches!(change.verb, Verb::Demote | Verb::Stop | Verb::Recover | Verb::Restart | Verb::Move) {
+        if !change.interrupts() {
             return;
         }
         if !from.is_empty()
@@ -126,7 +126,7 @@ impl<'r> Reader<'r> {
         }
     }
 
-    fn find_earlier(&self, fits: impl Fn(&Cause) -> bool) -> Option<usize> {
+    pub(super) fn find_earlier(&self, fits: impl Fn(&Cause) -> bool) -> Option<usize> {
         (0..self.causes.len()).rev().take(MAX_RECENT).find(|it| fits(&self.causes[*it]))
     }
 

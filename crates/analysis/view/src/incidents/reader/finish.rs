@@ -10,6 +10,7 @@ use crate::incidents::{Incident, Kind, Outage, add_line, evidence, outages, word
 
 impl Reader<'_> {
     pub(super) fn finish(mut self) -> Vec<Incident> {
+        self.lose_decisions();
         self.forget_before(self.context.end_ms);
         let (context, gaps) = (self.context, &self.record.gaps);
         for (name, node) in self.nodes.iter().filter(|it| it.1.state == State::Lost) {

@@ -83,7 +83,7 @@ impl<'r> Reader<'r> {
     fn read(&mut self, fact: &'r Fact) {
         self.now = fact.time_ms;
         self.forget_before(match &fact.what {
-            What::Operation(it) => it.began_ms.unwrap_or(fact.earliest_ms),
+            What::Operation(it) => it.began(fact.earliest_ms),
             _ => fact.earliest_ms,
         });
         match &fact.what {
@@ -188,14 +188,19 @@ impl<'r> Reader<'r> {
 
     fn note(&mut self, subject: Option<&str>, text: &str, is_failure: bool) {
         let index = match subject {
-            Some(name) => self.last_trouble(name).or_else(|| {
-                self.find(|it| {
-                    it.affected.contains(name) || it.incident.failure && it.resources.contains(name)
-                })
-            }),
+            Some(name) => {
+                let has_failed = |it: &Cause| it.incident.failure && it.resources.contains(name);
+                (self.last_trouble(name))
+                    .or_else(|| self.find(|it| it.affected.contains(name) || has_failed(it)))
+                    .or_else(|| {
+                        self.find_earlier(has_failed).filter(|it| self.causes[*it].incident.plan.is_none())
+                    })
+            }
             None => self.find(|it| it.incident.open),
         };
-        index.into_iter().for_each(|it| self.step(it, text, is_failure));
+        // several members can report one problem
+        let is_new = |it: &usize| self.causes[*it].incident.steps.last().is_none_or(|it| it.text != text);
+        index.filter(is_new).into_iter().for_each(|it| self.step(it, text, is_failure));
     }
 
     /// Attributes are written with a delay, and a new member gets services only after its agents have set theirs.
@@ -215,8 +220,22 @@ impl<'r> Reader<'r> {
         });
     }
 
+    /// The record ends, or has a gap, while decisions are being carried out.
+    fn lose_decisions(&mut self) {
+        for (change, index) in std::mem::take(&mut self.decided).into_values().flatten() {
+            let (id, node) = (&*change.resource, change.nodes().0);
+            if change.interrupts() && !change.is_blocked && self.copies.is_sound(id, node) {
+                self.causes[index].incident.may_interrupt = true;
+                self.admit(
+                    index,
+                    format!("whether {id} stopped on {node}: the record has no result of that"),
+                );
+            }
+        }
+    }
+
     fn enter(&mut self, gap: &Gap) {
-        self.decided.clear();
+        self.lose_decisions();
         if gap.covered.is_empty() {
             self.forget(|_| true);
             self.lose_sight(gap.from_ms);

@@ -163,7 +163,11 @@ impl<'r> Reader<'r> {
                     self.copies.started(id, name, to_ms, to_ms);
                 }
             }
-            Loss::CorosyncEnded | Loss::DaemonEnded | Loss::DaemonReplaced | Loss::Brief => {}
+            Loss::CorosyncEnded
+            | Loss::CorosyncLost
+            | Loss::DaemonEnded
+            | Loss::DaemonReplaced
+            | Loss::Brief => {}
         }
         match how {
             _ if fencing.is_some() => {}

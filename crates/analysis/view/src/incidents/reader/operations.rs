@@ -1,9 +1,10 @@
 //! Results of operations, and what they show about copies.
 
 use super::Reader;
+use crate::incidents::causes::Cause;
 use crate::incidents::copies::End;
 use crate::incidents::record::{Change, Failure, Operation, Outcome, Verb};
-use crate::incidents::{Kind, advice, words};
+use crate::incidents::{Kind, Step, advice, words};
 use crate::preview::duration;
 
 /// An agent's exit codes for a resource that is running, and for one that is promoted.
@@ -12,11 +13,11 @@ const PROMOTED: i32 = 8;
 
 impl<'r> Reader<'r> {
     pub(super) fn operation(&mut self, it: &'r Operation, earliest: u64) {
-        let began = it.began_ms.unwrap_or(earliest).min(earliest);
+        let began = it.began(earliest);
         let is_service = !self.context.fence_devices.contains(&it.resource);
         match &it.outcome {
             Outcome::Failed(failure) => {
-                let index = self.failed(it, failure);
+                let index = self.failed(it, failure, began);
                 if is_service {
                     self.follow_failure(it, failure, began, earliest, index);
                 }
@@ -97,25 +98,72 @@ impl<'r> Reader<'r> {
     }
 
     /// A failure during a recovery or a switchover is a step of it. Any other begins an incident.
-    fn failed(&mut self, it: &'r Operation, failure: &Failure) -> usize {
+    fn failed(&mut self, it: &'r Operation, failure: &Failure, began: u64) -> usize {
         let (id, node, text) = (&*it.resource, &*it.node, words::failure(it, failure));
-        let is_news = it.action == "monitor" && self.copies.runs_on(id, node);
+        let is_news = it.action == "monitor" && self.copies.is_sound(id, node);
         let is_switchover =
             |index: usize| it.action == "promote" && self.copies.down_by(id, self.now) == Some(index);
+        let decided = self.decided_by(it);
         let recovery =
-            self.decided_by(it).filter(|it| self.causes[*it].incident.failure || is_switchover(*it)).or_else(
-                || self.find(|it| it.incident.failure && it.resources.contains(id)).filter(|_| !is_news),
-            );
-        recovery.into_iter().for_each(|index| self.step(index, &text, true));
-        let index = recovery.unwrap_or_else(|| self.begin(Kind::Failure, &text, [id], Some(node)));
+            decided.filter(|it| self.causes[*it].incident.failure || is_switchover(*it)).or_else(|| {
+                self.find(|it| it.incident.failure && it.resources.contains(id)).filter(|_| !is_news)
+            });
+        // a resource that has never run may just lack its setup
+        let is_unanswered = failure.is_inconclusive() && (!failure.is_of_setup() || is_news);
+        let known = recovery.or_else(|| self.sick_host(id, node, began).filter(|_| is_unanswered));
+        known.into_iter().for_each(|index| self.step(index, &text, true));
+        let index = known.unwrap_or_else(|| self.begin(Kind::Failure, &text, [id], Some(node)));
+        if let Some(plan) = decided.filter(|it| *it != index) {
+            self.name_plan(index, plan, it, &text);
+        }
+        if recovery.is_none() && is_unanswered {
+            self.note_unanswered(index, id, node);
+        }
         let is_first = self.causes[index].resources.insert(id.to_owned()) || recovery.is_none();
         self.affect(index, id);
         self.decided.remove(id);
-        self.advise(index, advice::of_failure(it, failure, is_first, self.context));
+        if !is_unanswered || self.causes[index].unanswered.len() < 2 {
+            self.advise(index, advice::of_failure(it, failure, is_first, self.context));
+        }
         if it.action == "stop" {
             self.node(node).failed_stop = Some((id, index));
         }
         index
+    }
+
+    /// Lets the incident of a failed action and that of its decision name each other.
+    fn name_plan(&mut self, index: usize, plan: usize, it: &Operation, text: &str) {
+        let cause = &self.causes[plan].incident.cause;
+        self.step(
+            index,
+            &format!("the {} of {} had followed from this: {cause}", it.action, it.resource),
+            false,
+        );
+        self.step(plan, &format!("{text}, which is an incident of its own"), true);
+        self.causes[plan].incident.may_interrupt |= matches!(&*it.action, "stop" | "demote" | "migrate_to");
+    }
+
+    /// The incident of another resource that gave no answer on this node, if that went on while this operation ran.
+    fn sick_host(&self, id: &str, node: &str, began: u64) -> Option<usize> {
+        self.find_earlier(|it| {
+            it.nodes.contains(node)
+                && it.unanswered.iter().any(|it| it != id)
+                && (it.incident.open || began <= it.last_ms)
+        })
+    }
+
+    fn note_unanswered(&mut self, index: usize, id: &str, node: &str) {
+        let Cause { incident, unanswered, .. } = &mut self.causes[index];
+        if !unanswered.insert(id.to_owned()) || unanswered.len() < 2 {
+            return;
+        }
+        let text = std::mem::replace(&mut incident.cause, words::sick_host(node, unanswered));
+        if unanswered.len() == 2 {
+            incident
+                .steps
+                .insert(0, Step { time_ms: incident.time_ms, text, failure: true, ..Step::default() });
+            incident.prevention = vec![advice::of_sick_host(node)];
+        }
     }
 
     fn follow_failure(
@@ -137,13 +185,18 @@ impl<'r> Reader<'r> {
                 }
                 let alarm = failure.alarm.as_ref().map(|it| it.0);
                 let delay = self.now.saturating_sub(earliest);
-                let last_checked =
-                    alarm.map(|it| it.saturating_sub(delay)).or_else(|| self.last_check(it, began));
+                // without its beginning, it may have hung for any time
+                let has_beginning = !failure.has_timed_out || began < earliest;
+                let monitored = || self.last_check(it, began).filter(|_| has_beginning);
+                let last_checked = alarm.map(|it| it.saturating_sub(delay)).or_else(monitored);
                 let end = End {
                     last_checked,
                     ..End::certain(last_checked, alarm.unwrap_or(self.now), Some(index))
                 };
-                self.copies.end(id, node, end);
+                match failure.is_inconclusive() {
+                    true => self.copies.doubt(id, node, End { down: None, ..end }),
+                    false => self.copies.end(id, node, end),
+                }
                 self.causes[index].first_ms = self.causes[index].first_ms.min(last_checked.unwrap_or(began));
                 if let Some(since) =
                     self.copies.monitoring.maintenance_before(id, node, began).filter(|_| alarm.is_none())
@@ -173,6 +226,10 @@ impl<'r> Reader<'r> {
     }
 
     pub(super) fn second_copy(&mut self, id: &'r str, nodes: &[String]) {
+        // a fence device is only monitored where it runs
+        if self.context.fence_devices.contains(id) {
+            return;
+        }
         let same = self.doubled.get(id).copied();
         if same.is_none_or(|it| !self.recent.contains(&it) && self.causes[it].incident.plan.is_some()) {
             let index = self.begin(Kind::SecondCopy, &words::second_copy(id, nodes), [id], None);

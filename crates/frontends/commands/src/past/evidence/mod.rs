@@ -101,6 +101,8 @@ impl<'m> Evidence<'m> {
             file: Some(line.file.path().display().to_string()),
             line: Some(line.number),
             advice: row.advice.map(|it| it.replace("HOST", line.host)),
+            is_error: row.program == Program::Scheduler
+                || row.program == Program::Agent && line.level >= Some(log::Level::Error),
         };
         Some((row.about, quote))
     }

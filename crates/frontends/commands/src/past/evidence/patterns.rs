@@ -59,9 +59,11 @@ pub(super) const PATTERNS: &[Pattern] = &[
     row(Controller, "Too many failures *to fence", AnyNode),
     row(Scheduler, "% cannot run on % due to reaching migration threshold", Resource),
     row(Scheduler, "Forcing % away from % after % failures", Resource),
+    row(Scheduler, "Calculated ", Nothing),
     // each daemon does that once Corosync is gone
     row(Pacemakerd, "*exited with status 102", Nothing),
     row(Pacemakerd, "*", Host).at_least(Level::Error),
+    row(Scheduler, "*", AnyNode).at_least(Level::Error),
     row(Fencer, "fence_%[%] stderr: [ %", AnyNode),
     row(Fencer, "fence_%[%] error output [ %", AnyNode),
     row(Fencer, "%:% [ %", AnyNode).at_least(Level::Warning),

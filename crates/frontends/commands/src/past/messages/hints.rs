@@ -76,7 +76,8 @@ impl Hints {
 }
 
 fn is_named_as_device(resource: &str) -> bool {
-    resource
-        .split(['_', '-'])
-        .any(|it| ["stonith", "fence", "fencing", "vmfence"].iter().any(|word| it.eq_ignore_ascii_case(word)))
+    const WORDS: [&str; 9] =
+        ["stonith", "fence", "fencing", "vmfence", "sbd", "ipmi", "ipmilan", "ilo", "idrac"];
+    let mut words = resource.split(|it: char| !it.is_ascii_alphabetic());
+    words.any(|it| WORDS.iter().any(|word| it.eq_ignore_ascii_case(word)))
 }

@@ -91,9 +91,15 @@ pub(in crate::past) struct Reported {
     /// An empty node is the host that wrote the line.
     pub operation: Operation,
     pub call: Option<u32>,
+    /// When it failed, in the scheduler's words.
+    pub date: Option<Box<str>>,
 }
 
 impl Reported {
+    pub fn new(witness: Witness, operation: Operation, call: Option<u32>) -> Reported {
+        Reported { witness, operation, call, date: None }
+    }
+
     /// A controller that is shutting down answers a probe without running it.
     pub fn was_not_run(&self) -> bool {
         self.operation.action == "monitor"
@@ -108,7 +114,14 @@ impl Reported {
             let own = head.rsplit(|it: char| !it.is_ascii_digit()).find(|it| !it.is_empty())?;
             Some(rest.contains(" at ") && own.trim_start_matches('0') == day)
         };
-        if self.witness == Witness::Scheduler && is_now() == Some(true) {
+        if self.witness != Witness::Scheduler {
+            return;
+        }
+        let date = super::split(line).0.rsplit_once(" at ").map(|it| Vec::from_iter(it.1.split_whitespace()));
+        self.date = date
+            .filter(|it| matches!(it[..], [_, _, time, _] if time.contains(':')))
+            .map(|it| it.join(" ").into());
+        if is_now() == Some(true) {
             self.witness = Witness::Dc;
         }
     }
@@ -125,7 +138,7 @@ pub(in crate::past) fn is_generic(reason: &str) -> bool {
 
 fn message(witness: Witness, operation: Operation, details: &str) -> Message {
     let call = detail(details, "call").or(detail(details, "call-id")).and_then(|it| it.parse().ok());
-    Message::Result(Box::new(Reported { witness, operation, call }))
+    Message::Result(Box::new(Reported::new(witness, operation, call)))
 }
 
 /// A node's own line. It does not say which result was expected.
@@ -170,7 +183,7 @@ pub(in crate::past) fn counted(node: &str, name: &str, value: &str) -> Option<Re
     let [resource, operation, ..] = parts("fail-count-%#%", name).filter(|_| !matches!(value, "" | "0"))?;
     let operation =
         Key::parse(&format!("{resource}_{operation}"))?.operation(node, Outcome::Failed(Failure::default()));
-    Some(Reported { witness: Witness::FailCount, operation, call: None })
+    Some(Reported::new(Witness::FailCount, operation, None))
 }
 
 /// From an entry of the CIB's resource history.
@@ -190,11 +203,7 @@ pub(in crate::past) fn recorded(entry: Element<'_>, node: &str, resource: &str) 
         None if is_expected && code == Some(7) => Outcome::FoundStopped,
         _ => Outcome::Failed(failure(code, text("exit-reason"))),
     };
-    Some(Reported {
-        witness: Witness::History,
-        operation: key.operation(node, outcome),
-        call: text("call-id").parse().ok(),
-    })
+    Some(Reported::new(Witness::History, key.operation(node, outcome), text("call-id").parse().ok()))
 }
 
 /// `None` if the exit code is a failure.

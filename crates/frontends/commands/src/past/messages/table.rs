@@ -172,6 +172,10 @@ const SCHEDULER: &[Row] = &[
         Some(fence(node, reason.trim_start_matches("of ")))
     }),
     ("Cluster node % is unclean: peer is no longer", |[node, ..], _| Some(Unclean(node.into()))),
+    ("stonith resource % might be active", |[name, ..], _| Some(Device(cib::base_name(name).into()))),
+    ("*(stonith:", |[before, ..], _| {
+        Some(Device(cib::base_name(before.split_whitespace().next_back()?).into()))
+    }),
     ("% resource % might be active on % nodes", |it, _| Some(SecondCopy(cib::base_name(it[1]).into()))),
     ("Resource % *is active on % nodes", |it, _| Some(SecondCopy(cib::base_name(it[0]).into()))),
     ("*", |[text, ..], _| decisions::read(text)),
@@ -179,6 +183,8 @@ const SCHEDULER: &[Row] = &[
 
 const FENCING: &[Row] = &[
     ("Added '%' to *device list", |[name, ..], _| Some(Device(name.into()))),
+    ("Removed '%' from *device list", |[name, ..], _| Some(Device(name.into()))),
+    ("Device % has been disabled on", |[name, ..], _| Some(Device(name.into()))),
     ("Operation '%' [%] for device '%'", |it, _| Some(Device(it[2].into()))),
     ("% can *fence (", |[name, ..], _| Some(Device(name.into()))),
     ("% is *eligible to fence", |[name, ..], _| Some(Device(name.into()))),

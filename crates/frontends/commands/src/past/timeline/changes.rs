@@ -6,14 +6,11 @@ use cib::difference::Difference;
 use view::incidents::record::What;
 use view::incidents::{Context, configured};
 
-use super::entry::{Entry, Placed, near};
+use super::entry::{ECHO, Entry, Placed, near};
 use super::sides::AT_ONCE;
 use crate::past::inputs::{Digest, Snapshot};
 use crate::past::messages::Message;
 use crate::past::pattern::Program;
-
-/// All nodes log one change within so many milliseconds.
-const ECHO: u64 = 5000;
 
 /// Admin epoch and epoch.
 type Version = (u32, u32);

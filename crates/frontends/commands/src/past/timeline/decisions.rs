@@ -92,7 +92,9 @@ pub(super) fn facts(entries: &[Entry], snapshots: &[Snapshot], gaps: &[Gap]) -> 
             Message::Snapshot { position: index, .. } => {
                 let passed = gaps.partition_point(|it| it.from_ms < entry.time_ms);
                 let snapshot = &snapshots[*index];
-                if snapshot.input.is_some() && gaps_at_last_input.replace(passed) != Some(passed) {
+                let is_last = index + 1 == snapshots.len();
+                if snapshot.input.is_some() && (gaps_at_last_input.replace(passed) != Some(passed) || is_last)
+                {
                     snapshot.seen.iter().for_each(|it| push(position, it.clone()));
                 }
             }

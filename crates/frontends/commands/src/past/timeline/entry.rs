@@ -6,9 +6,13 @@ use view::incidents::record::{Fact, What};
 
 use crate::past::messages::Message;
 
+/// All daemons of all nodes report one event within so many milliseconds.
+pub(super) const ECHO: u64 = 5000;
+
 /// So many entries on each side count as near at most, so that a flood of lines takes linear time.
 const MAX_NEAR: usize = 500;
 
+#[derive(Clone)]
 pub(super) struct Entry {
     pub time_ms: u64,
     /// Earlier than `time_ms` if only a range is known.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use view::incidents::record::{Fact, What};
 
-use super::entry::{Entry, Placed, near};
+use super::entry::{ECHO, Entry, Placed, near};
 use super::runs::{Run, Runs};
 use super::sides::AT_ONCE;
 use super::token::{CONSENSUS, silent_since};
@@ -12,9 +12,6 @@ use crate::past::messages::Message;
 
 /// A confirmation waits for the next membership, for at most so many milliseconds.
 const CONFIRMATION: u64 = 300_000;
-
-/// The daemons of all nodes report one result within so many milliseconds.
-const ECHO: u64 = 5000;
 
 /// The fencing of one node that has not been confirmed.
 #[derive(Default)]

@@ -64,7 +64,10 @@ pub(super) fn reconstruct(report: &Report, last: Option<(&Document, i64)>, is_li
     unknown.extend(missing(&digest, &runs, &nodes));
     drop(entries);
 
-    let seen = last.into_iter().flat_map(|(cib, time_ms)| {
+    // an input has its own place among the entries, which is before the results of its plan
+    let is_input =
+        |cib| report::date(cib).is_some() && digest.snapshots.last().is_some_and(|it| it.input.is_some());
+    let seen = last.into_iter().filter(|it| !is_input(it.0)).flat_map(|(cib, time_ms)| {
         decisions::seen(cib, time_ms).into_iter().map(move |it| Fact::at(time_ms, it))
     });
     placed.extend(seen.map(|it| (usize::MAX, it)));
@@ -75,7 +78,8 @@ pub(super) fn reconstruct(report: &Report, last: Option<(&Document, i64)>, is_li
         |host, stamp| (hosts.node(host).to_owned(), hosts.time_ms(host, stamp)),
         &mut unknown,
     );
-    let orphans = quotes.iter().take(if facts.is_empty() { MAX_ORPHANS } else { 0 });
+    let orphans =
+        quotes.iter().filter(|it| !it.is_error).take(if facts.is_empty() { MAX_ORPHANS } else { 0 });
     unknown.extend(
         orphans.map(|it| {
             format!("what followed {}: {}", it.place().unwrap_or_default(), mask.text(&it.words()))

@@ -5,14 +5,11 @@ use std::collections::BTreeMap;
 use cib::mask::Mask;
 use view::incidents::record::{Change, Fact, Failure, Operation, Outcome, Verb, What};
 
-use super::entry::{Entry, Placed, near};
+use super::entry::{ECHO, Entry, Placed, near};
 use super::sides::AT_ONCE;
 use super::snapshots::DISAGREEMENT;
 use crate::past::messages::Message;
 use crate::past::messages::results::{self, Key, Reported, Witness};
-
-/// The reports of one result are within so many milliseconds.
-const ECHO: u64 = 5000;
 
 /// So many failures of unknown time are listed.
 const MAX_UNDATED: usize = 5;
@@ -40,6 +37,8 @@ struct Operations<'e> {
     index: BTreeMap<(Subject, bool), BTreeMap<u64, usize>>,
     /// By resource and node.
     pending: BTreeMap<(&'e str, &'e str), Pending<'e>>,
+    /// When those began that the DC has gone on from, but whose node logs the result later. With the action.
+    awaited: BTreeMap<(&'e str, &'e str, &'e str), u64>,
     /// When a monitor was cancelled, if it has had no result since.
     unmonitored: BTreeMap<(&'e str, &'e str), u64>,
     /// The time of the last result.
@@ -52,6 +51,7 @@ pub(super) fn facts(entries: &[Entry], mask: &Mask, unknown: &mut Vec<String>) -
         done: Vec::new(),
         index: BTreeMap::new(),
         pending: BTreeMap::new(),
+        awaited: BTreeMap::new(),
         unmonitored: BTreeMap::new(),
         checked: BTreeMap::new(),
     };
@@ -68,16 +68,21 @@ pub(super) fn facts(entries: &[Entry], mask: &Mask, unknown: &mut Vec<String>) -
     let undated = BTreeMap::from_iter(
         reports(Witness::Scheduler)
             .filter(|it| !all.has_failed(it.1, u64::MAX))
-            .map(|it| (subject(it.1), &it.1.operation)),
+            .map(|it| (subject(it.1), it.1)),
     );
-    unknown.extend(undated.into_values().take(MAX_UNDATED).filter_map(|it| {
-        let Outcome::Failed(Failure { reason, has_timed_out, .. }) = &it.outcome else { return None };
-        let reason = if *has_timed_out { "timed out".to_owned() } else { mask.text(reason) };
-        Some(format!(
-            "when {} failed on {} ({}: {reason}): the log only mentions that afterwards",
-            it.resource, it.node, it.action
-        ))
-    }));
+    unknown.extend(undated.into_values().take(MAX_UNDATED).filter_map(
+        |Reported { operation: it, date, .. }| {
+            let Outcome::Failed(Failure { reason, has_timed_out, .. }) = &it.outcome else { return None };
+            let reason = if *has_timed_out { "timed out".to_owned() } else { mask.text(reason) };
+            let failure = format!("{} failed on {} ({}: {reason})", it.resource, it.node, it.action);
+            Some(match date {
+                Some(date) => {
+                    format!("what happened at {date}, when {failure}: the log only mentions that afterwards")
+                }
+                None => format!("when {failure}: the log only mentions that afterwards"),
+            })
+        },
+    ));
     Vec::from_iter(all.done.into_iter().filter(|it| !it.result.was_not_run()).map(
         |Done { position, earliest_ms, result }| {
             (position, Fact { earliest_ms, ..entries[position].fact(What::Operation(result.operation)) })
@@ -146,12 +151,22 @@ impl<'e> Operations<'e> {
     /// The DC's system log has only the failures of other nodes. What it goes on from has succeeded.
     fn assume_success(&mut self, position: usize, node: &'e str, pending: &Pending<'e>) {
         let Entry { time_ms: began_ms, ref host, .. } = self.entries[pending.position];
-        if pending.is_by_dc && pending.key.action != "monitor" && **host != *node {
-            self.checked.insert((&pending.key.resource, node), began_ms);
-            let operation =
-                Operation { began_ms: Some(began_ms), ..pending.key.clone().operation(node, Outcome::Ok) };
-            self.add(position, began_ms, Reported { witness: Witness::Dc, operation, call: None });
+        let (resource, action) = (&*pending.key.resource, pending.key.action);
+        if !pending.is_by_dc || action == "monitor" || **host == *node {
+            return;
         }
+        let is_own = |entry: &Entry| {
+            matches!(&entry.message, Message::Result(it) if it.witness == Witness::Controller && entry.node() == node
+                && it.operation.resource == resource && it.operation.action == action)
+        };
+        if near(&self.entries[position..], 0, 0, AT_ONCE).iter().any(is_own) {
+            self.awaited.insert((resource, node, action), began_ms);
+            return;
+        }
+        self.checked.insert((resource, node), began_ms);
+        let operation =
+            Operation { began_ms: Some(began_ms), ..pending.key.clone().operation(node, Outcome::Ok) };
+        self.add(position, began_ms, Reported::new(Witness::Dc, operation, None));
     }
 
     fn end(&mut self, position: usize, reported: &'e Reported) {
@@ -163,6 +178,8 @@ impl<'e> Operations<'e> {
             operation.interval_ms = operation.interval_ms.or(pending.key.interval_ms);
             self.pending.remove(&key);
         }
+        operation.began_ms =
+            self.awaited.remove(&(key.0, key.1, &*reported.operation.action)).or(operation.began_ms);
         // only the first run of a monitor is dispatched, and a system log lacks the cancellation before it
         let is_first = operation.began_ms.is_some() && operation.interval_ms != Some(0);
         let checked_ms = self.checked.insert(key, entry.time_ms).filter(|_| is_first);
@@ -268,7 +285,7 @@ impl<'e> Operations<'e> {
         };
         let recent = self.similar(result, now.saturating_sub(ECHO), now + AT_ONCE / 2).next();
         if let Some(known) = recent {
-            // in the same second, the DC's lines come before the node's own
+            // the node's clock may be slightly ahead
             let done = &mut self.done[known];
             (done.position, done.earliest_ms) = (done.position.min(position), done.earliest_ms.min(now));
             complete(&mut self.done[known].result, result);

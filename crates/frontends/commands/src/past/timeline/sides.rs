@@ -12,7 +12,12 @@ use crate::past::messages::Message;
 pub(super) const AT_ONCE: u64 = 2000;
 
 /// Both sides notice a split within so many milliseconds, unless one was paused.
-pub(super) const MUTUAL: u64 = 15_000;
+const MUTUAL: u64 = 15_000;
+
+/// Whether two nodes that have lost each other at these times were the sides of a split. Logs and scheduler inputs share this rule.
+pub(super) fn is_split(one_ms: u64, other_ms: u64) -> bool {
+    one_ms.abs_diff(other_ms) <= MUTUAL
+}
 
 /// A fence race is decided within so many milliseconds.
 pub(super) const RACE: u64 = 120_000;
@@ -172,10 +177,9 @@ impl<'e> Sightings<'e> {
         }
         let awake =
             if let Some(Loss::Paused { to_ms, .. }) = sides.pause(other, now) { to_ms.max(now) } else { now };
-        let latest = (awake + MUTUAL)
-            .min(self.run_end(other, now))
-            .min(self.reunion(one, other, now).saturating_add(AT_ONCE));
-        let Some(noticed) = self.first(Sighting::Lost { by: other, node: one }, now, latest) else { return };
+        let latest = self.run_end(other, now).min(self.reunion(one, other, now).saturating_add(AT_ONCE));
+        let noticed = self.first(Sighting::Lost { by: other, node: one }, now, latest);
+        let Some(noticed) = noticed.filter(|it| is_split(awake.min(*it), *it)) else { return };
         let strength = |node| {
             let fenced = self.first(Sighting::Fenced(node), now, now + RACE).unwrap_or(u64::MAX);
             let decides = self.first(Sighting::Decides(node), now + MUTUAL, u64::MAX).unwrap_or(u64::MAX);

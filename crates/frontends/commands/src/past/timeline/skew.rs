@@ -16,7 +16,8 @@ const LEAST: i64 = 500;
 const MOST: i64 = 26 * 3_600_000;
 
 /// By how many milliseconds each such clock is ahead. The clock in the middle is taken to be right.
-pub(super) fn ahead(entries: &[Entry]) -> BTreeMap<Rc<str>, i64> {
+/// `precision_ms`: by how much the stamps of one moment can differ.
+pub(super) fn ahead(entries: &[Entry], precision_ms: u64) -> BTreeMap<Rc<str>, i64> {
     // an event that a host has logged at different times cannot be matched
     let mut logs: BTreeMap<&Rc<str>, BTreeMap<String, Option<i64>>> = BTreeMap::new();
     for (entry, key) in entries.iter().filter_map(|it| Some((it, shared(&it.message)?))) {
@@ -31,7 +32,8 @@ pub(super) fn ahead(entries: &[Entry]) -> BTreeMap<Rc<str>, i64> {
     }));
     all.sort();
     let middle = if all.len() > 2 { all[all.len() / 2].0 } else { 0 };
-    all.into_iter().map(|(ahead, host)| (host, ahead - middle)).filter(|it| it.1.abs() >= LEAST).collect()
+    let least = LEAST + precision_ms.cast_signed();
+    all.into_iter().map(|(ahead, host)| (host, ahead - middle)).filter(|it| it.1.abs() >= least).collect()
 }
 
 pub(super) fn warning(node: &str, ahead_ms: i64) -> String {

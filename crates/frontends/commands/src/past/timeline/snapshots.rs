@@ -8,7 +8,7 @@ use view::incidents::record::{Change, Outcome, Verb};
 use super::entry::Entry;
 use super::logs::Hosts;
 use super::runs::Runs;
-use super::sides::MUTUAL;
+use super::sides;
 use crate::past::inputs::{Digest, NodeState, Rank, Recorded, Snapshot};
 use crate::past::messages::Message;
 
@@ -149,7 +149,7 @@ impl Moment<'_> {
             own.last()
                 .into_iter()
                 .chain([self])
-                .any(|it| misses(it, other) && it.time_ms.abs_diff(other.time_ms) <= MUTUAL)
+                .any(|it| misses(it, other) && sides::is_split(it.time_ms, other.time_ms))
         });
         if is_split { own.last() } else { earlier.last() }.copied()
     }

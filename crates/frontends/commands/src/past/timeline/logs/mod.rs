@@ -1,6 +1,7 @@
 //! Puts the messages of all logs on one clock, each line once, under the names of the nodes.
 
 mod collector;
+mod order;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -72,19 +73,16 @@ pub(super) fn read(
         let day = crate::clock::day(clocks.time_ms(it));
         format!("what the logs say up to {day}: only their newest {MAX_MESSAGES} events are read")
     }));
-    let mut hosts = Hosts { clocks, nodes: nodes(&kept, digest), ahead_ms: BTreeMap::new(), precision_ms: 0 };
+    let nodes = nodes(&kept, digest, unknown);
+    let mut hosts = Hosts { clocks, nodes, ahead_ms: BTreeMap::new(), precision_ms: 0 };
     let mut entries = without_copies(kept, &mut hosts);
-    hosts.ahead_ms = skew::ahead(&entries);
+    hosts.ahead_ms = skew::ahead(&entries, hosts.precision_ms);
     unknown.extend(hosts.ahead_ms.iter().map(|(node, ahead_ms)| skew::warning(node, *ahead_ms)));
     for entry in &mut entries {
         entry.time_ms = hosts.corrected(&entry.host, entry.time_ms);
         entry.earliest_ms = entry.time_ms;
     }
-    // among lines of the same second, only those of the DC have the order of the whole cluster
-    let of_dc = BTreeSet::from_iter(
-        entries.iter().filter(|it| it.message.is_of_dc()).map(|it| (it.time_ms, it.host.clone())),
-    );
-    entries.sort_by_cached_key(|it| (it.time_ms, !of_dc.contains(&(it.time_ms, it.host.clone()))));
+    order::sort(&mut entries);
     (entries, hosts)
 }
 
@@ -152,22 +150,51 @@ fn anchors(kept: &Newest<Logged>, digest: &Digest) -> Vec<(Stamp, i64)> {
     anchors
 }
 
-/// The node of each host: one of a similar name, or else the one whose results it logs most often.
-fn nodes(kept: &Newest<Logged>, digest: &Digest) -> BTreeMap<Rc<str>, Rc<str>> {
-    let configured = digest.snapshots.last().into_iter().flat_map(|it| it.nodes.keys().map(String::as_str));
-    let known = BTreeSet::from_iter(kept.items().filter_map(|it| it.1.message.node()).chain(configured));
-    let mut votes: BTreeMap<&Rc<str>, BTreeMap<&str, usize>> = BTreeMap::new();
+/// The node of each host: one of a similar name, the one whose results it logs most often, or the only one that is left.
+fn nodes(kept: &Newest<Logged>, digest: &Digest, unknown: &mut Vec<String>) -> BTreeMap<Rc<str>, Rc<str>> {
+    let configured = || digest.snapshots.last().into_iter().flat_map(|it| &it.nodes);
+    let named = kept.items().filter_map(|it| it.1.message.node());
+    let known = BTreeSet::from_iter(named.chain(configured().map(|it| it.0.as_str())));
+    // by host: how many results of each node it has logged, and the nodes that it has lost
+    let mut signs = BTreeMap::<&Rc<str>, (BTreeMap<&str, usize>, BTreeSet<&str>)>::new();
+    let mut members = BTreeSet::new();
     for (_, Logged { host, message, .. }) in kept.items() {
-        let votes = votes.entry(host).or_default();
-        if let Some(node) = message
-            .node()
-            .filter(|_| matches!(message, Message::Result(it) if it.witness == Witness::Controller))
-        {
-            *votes.entry(node).or_default() += 1;
+        let (votes, others) = signs.entry(host).or_default();
+        match (message, message.node()) {
+            (Message::Result(it), Some(node)) if it.witness == Witness::Controller => {
+                *votes.entry(node).or_default() += 1
+            }
+            (Message::Gone(_) | Message::PeerGone(_), Some(node)) => _ = others.insert(node),
+            _ => {}
+        }
+        members.extend((!matches!(message, Message::HostAlive | Message::Booted { .. })).then_some(host));
+    }
+    let mut found = BTreeMap::from_iter(signs.iter().filter_map(|(host, (votes, _))| {
+        let most = || votes.iter().max_by_key(|it| it.1).map(|it| *it.0);
+        Some((*host, names::node_of(host, &known).or_else(most)?))
+    }));
+    // otherwise a host may be a node that no line names
+    let differ = configured().next().is_some() || found.keys().any(|it| names::node_of(it, &known).is_none());
+    members.retain(|it| differ && !it.is_empty() && !found.contains_key(it));
+    for host in members.iter().take(MAX_CANDIDATES) {
+        let is_remote = |node: &str| configured().any(|it| it.0 == node && it.1.is_remote);
+        let is_free = |node: &&str| {
+            !found.values().any(|it| it == node) && !signs[host].1.contains(node) && !is_remote(node)
+        };
+        match Vec::from_iter(known.iter().copied().filter(is_free).take(MAX_CANDIDATES))[..] {
+            [] => {}
+            [node] if members.len() == 1 => {
+                unknown.push(format!("which node the host {host} is: it is taken to be {node}"));
+                found.insert(*host, node);
+            }
+            ref nodes => unknown.push(format!(
+                "which node the host {host} is. If it is {}, an incident may be listed under both names",
+                nodes.join(" or ")
+            )),
         }
     }
-    BTreeMap::from_iter(votes.into_iter().map(|(host, votes)| {
-        let most = votes.into_iter().max_by_key(|it| it.1).map(|it| it.0);
-        (host.clone(), names::node_of(host, &known).or(most).unwrap_or(host).into())
-    }))
+    signs
+        .keys()
+        .map(|host| (Rc::clone(host), found.get(host).map_or_else(|| Rc::clone(host), |it| (*it).into())))
+        .collect()
 }

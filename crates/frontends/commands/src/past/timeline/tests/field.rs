@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use view::incidents::{Incident, Outage};
 
-use super::{causes, listed, past};
+use super::{causes, listed, past, read};
 use crate::past::Past;
 use crate::past::report::Report;
 
@@ -52,13 +52,11 @@ const WEB: [((u64, u64), u64); 9] = [
 ];
 
 /// The logs of node2 are nine hours ahead.
-const TWO: [Fault; 5] = [
+const TWO: [Fault; 4] = [
     ((25, 33), "db failed on node1", &[], "log volume is full"),
     ((26, 15), "node1 was lost", RESTARTED, "A processor failed"),
     ((26, 58), "node1 joined", &[], ""),
     ((27, 44), "master-db of node2 changed from 10 to 500", &[], ""),
-    // a known fault: this did not happen, and is the second half of the switchover above
-    ((27, 44), "db had stopped on node1; the cause is unknown", &[], ""),
 ];
 
 fn time_ms((minute, second): (u64, u64)) -> u64 {
@@ -73,11 +71,37 @@ fn open(path: &Path) -> Past {
     Past::of_report(Report::open(path).unwrap(), None)
 }
 
+fn unpacked(name: &str) -> tempfile::TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    let packed = std::io::BufReader::new(std::fs::File::open(archive(name)).unwrap());
+    tar::Archive::new(lzma_rust2::XzReader::new(packed, true)).unpack(folder.path()).unwrap();
+    folder
+}
+
+/// What `journalctl` would show of a node's detail logs: whole seconds, and nothing less than a notice of Pacemaker.
+fn journal(folder: &Path) -> Vec<String> {
+    let node = folder.file_name().unwrap().to_str().unwrap();
+    let read = |name: &str| std::fs::read_to_string(folder.join(name)).unwrap();
+    let mut lines = Vec::new();
+    for line in read("corosync.log").lines() {
+        let text = line.split_once(" corosync ").and_then(|it| it.1.split_once('['));
+        lines.extend(text.map(|it| (line[7..19].to_owned(), format!("corosync[1]:   [{}", it.1))));
+    }
+    for line in read("pacemaker.log").lines() {
+        let Some((head, text)) = line.split_once('\t').filter(|it| !it.1.starts_with("info:")) else {
+            continue;
+        };
+        let (program, text) = (head.split_whitespace().nth(4).unwrap(), text.split(" | ").next().unwrap());
+        let program = program.split('[').next().unwrap();
+        lines.push((line[7..19].to_owned(), format!("{program}[2]:  {text}")));
+    }
+    lines.sort_by(|one, other| one.0.cmp(&other.0));
+    lines.into_iter().map(|it| format!("2027-01-03T{}+0000 {node} {}\n", &it.0[..8], it.1)).collect()
+}
+
 /// The whole record, that of each node, and the scheduler inputs alone.
 fn records(name: &str) -> (Past, Vec<Past>, Past) {
-    let (archive, folder) = (archive(name), tempfile::tempdir().unwrap());
-    let packed = std::io::BufReader::new(std::fs::File::open(&archive).unwrap());
-    tar::Archive::new(lzma_rust2::XzReader::new(packed, true)).unpack(folder.path()).unwrap();
+    let (archive, folder) = (archive(name), unpacked(name));
     let nodes =
         Vec::from_iter(std::fs::read_dir(folder.path().join(name)).unwrap().map(|it| it.unwrap().path()));
     let inputs = Report::of_host(&Vec::from_iter(nodes.iter().map(|it| it.join("pengine"))));
@@ -185,6 +209,32 @@ fn three_nodes_agree_with_what_was_done_together_and_alone() {
     check_causes(&whole, &nodes, &THREE);
     assert!(!is_in_gap(&whole, 0, u64::MAX), "{:?}", whole.record.gaps);
     nodes.iter().chain([&whole, &inputs]).for_each(check_downtimes);
+}
+
+#[test]
+fn journals_with_whole_seconds_agree_with_what_was_done() {
+    let folder = unpacked("three-nodes");
+    let journals =
+        ["node1", "node2", "node3"].map(|it| (it, journal(&folder.path().join("three-nodes").join(it))));
+    let files = journals.each_ref().map(|(node, lines)| (format!("{node}.log"), lines.concat()));
+    let of =
+        |files: &[(String, String)]| read(&Vec::from_iter(files.iter().map(|it| (&*it.0, it.1.clone()))));
+    let whole = of(&files);
+    // a journal has no changes of the configuration
+    let faults = THREE.map(|it| if it.1.contains("target-role") { (it.0, "stop web", it.2, "") } else { it });
+    check_causes(&whole, &[], &faults);
+    check_downtimes(&whole);
+    files.chunks(1).for_each(|it| check_downtimes(&of(it)));
+    let parts = journals.iter().flat_map(|(node, lines)| {
+        let third = lines.len() / 3;
+        [
+            (format!("{node}-1.log"), lines[..2 * third].concat()),
+            (format!("{node}-2.log"), lines[third..].concat()),
+        ]
+    });
+    let overlapping = of(&Vec::from_iter(parts));
+    assert_eq!(causes(&overlapping), causes(&whole));
+    check_downtimes(&overlapping);
 }
 
 #[test]

@@ -72,6 +72,19 @@ fn each_side_of_a_fence_race_says_only_what_it_knows() {
 }
 
 #[test]
+fn lines_that_a_terminal_or_a_mail_program_has_broken_are_joined() {
+    let broken = |width: usize, end: &str| {
+        let of_line = |line: &str| {
+            Vec::from_iter(line.as_bytes().chunks(width).map(String::from_utf8_lossy)).join(end) + "\n"
+        };
+        read(&[("messages", log(WINNER).lines().map(of_line).collect())])
+    };
+    for it in [broken(80, "\n"), broken(75, "=\n")] {
+        assert_eq!(it.record.facts, past(&[WINNER]).record.facts);
+    }
+}
+
+#[test]
 fn a_line_in_two_files_counts_once() {
     let twice = read(&[("messages", log(WINNER)), ("ha-log", log(WINNER) + &log("01:20 a cron done"))]);
     assert_eq!(twice.record.facts, past(&[WINNER]).record.facts);
