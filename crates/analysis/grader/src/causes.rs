@@ -107,13 +107,21 @@ impl Grader<'_> {
             }
             "restart" => on_each(&|it| it == Kind::Reinstall),
             "second-copy" => any(&|it| it.kind == Kind::ExtraCopy),
-            "lost-node" => on_each(&Kind::is_loss),
+            // Corosync ends if it cannot store the number of a new ring
+            "lost-node" => on_each(&|it| it.is_loss() || it == Kind::BrokenDisk),
             "split" => any(&|it| matches!(it.kind, Kind::Split | Kind::Freeze)),
             "fencing" => on_each(&|it| it == Kind::FenceRequest || it.is_loss()),
             "shutdown" => on_each(&|it| {
                 matches!(it, Kind::Stop | Kind::Detach | Kind::Reinstall | Kind::Roll | Kind::Fenced)
             }),
-            "join" => on_each(&|it| matches!(it, Kind::Start | Kind::Split | Kind::Freeze | Kind::Roll)),
+            // a fencing that is a reboot starts the host again
+            "join" => on_each(&|it| {
+                matches!(it, Kind::Start | Kind::Split | Kind::Freeze | Kind::Roll | Kind::Fenced)
+            }),
+            "attribute" if cause.contains("systole-link-") || cause.contains("systole-gateway-") => {
+                on_each(&Kind::cuts_clients_off)
+            }
+            "request" if cause.contains("package upgrade") => on_each(&|it| it == Kind::ServiceUpgrade),
             "failure" => {
                 let mut services = self.truth.services.iter().filter(|it| mentions(cause, &it.id));
                 // an agent also fails on a host that has stalled or crashed
