@@ -241,6 +241,13 @@ pub(super) fn obstacles(run: &Run<'_>, instances: &[ResourceId]) -> Vec<Obstacle
     let matters = |it: &Obstacle| it.cause.is_fault() || kinds.contains(&discriminant(&it.cause));
     let unplaced = instances.iter().find(|it| run.model.resources[**it].assigned.is_none());
     let others = unplaced.into_iter().flat_map(|it| Search::new(run).elsewhere(*it));
-    found.extend(others.filter(|it| it.obstacles.iter().all(matters)).flat_map(|it| it.obstacles));
+    // removing one of two deliberate obstacles would not start it there
+    let is_promising =
+        |all: &[Obstacle]| all.iter().filter(|it| !it.cause.is_fault()).count() <= kinds.len().max(1);
+    found.extend(
+        others
+            .filter(|it| it.obstacles.iter().all(matters) && is_promising(&it.obstacles))
+            .flat_map(|it| it.obstacles),
+    );
     Vec::from_iter(found)
 }

@@ -128,6 +128,13 @@ impl Cause {
                     "check the disk and the resync with 'drbdadm status' on {node} (docs/guides/drbd-nfs.md)"
                 )
             }
+            Cause::NoNode { .. } => {
+                "change these constraints, or move the resources that they name, so that one node satisfies all of them".to_owned()
+            }
+            Cause::Unrunnable { constraint, unpromotable: None, .. } => {
+                let constraint = constraint.as_deref().unwrap_or("its order constraints");
+                format!("check the resources and actions in {constraint}")
+            }
             Cause::NoOtherNode => "add a node that can run it".to_owned(),
             Cause::NotAssessed => "run 'systole why RESOURCE' to assess a single service".to_owned(),
             Cause::Unsupported { .. } => "upgrade Systole on this host".to_owned(),

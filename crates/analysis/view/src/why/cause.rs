@@ -124,6 +124,9 @@ pub enum Cause {
         resource: String,
         node: String,
         constraint: String,
+        /// Of a constraint with several rules: the one that applies.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        rule: Option<String>,
         promoted: bool,
         #[serde(skip_serializing_if = "Option::is_none")]
         guard: Option<Guard>,
@@ -165,6 +168,19 @@ pub enum Cause {
     InsideOwnGuest { resource: String, node: String },
     /// An order constraint waits for an action of several instances (`clone-min`, `require-all`), and too few can do it.
     UnmetOrder { resource: String, constraint: String },
+    /// No node satisfies all that the resource needs. `reasons`: the scheduler's, each with the nodes that it excludes.
+    NoNode { resource: String, reasons: Vec<String> },
+    /// The scheduler has planned `action`, which cannot run. `unpromotable`: the clone whose promotion it waits for, which lacks
+    /// `promotable=true`.
+    Unrunnable {
+        action: String,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        waits_for: Option<String>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        constraint: Option<String>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        unpromotable: Option<String>,
+    },
     /// The database has a primary but no standby that replicates, and its agent leaves synchronous commits waiting for one.
     NoStandby { resource: String },
     /// No other node could run it.
@@ -304,6 +320,10 @@ impl Cause {
             Cause::Capacity { node, attribute, need, offer, .. } => {
                 Remedy::Capacity { node, attribute, more: need.saturating_sub(offer) }
             }
+            Cause::Banned { rule: Some(rule), .. } => Remedy::RemoveRule(rule),
+            Cause::Unrunnable { unpromotable: Some(clone), .. } => {
+                Remedy::Meta(clone, "promotable", "true".to_owned())
+            }
             Cause::Banned { resource, node, constraint, .. } => {
                 Remedy::RemoveConstraint { constraint, ban: Some((resource, node)) }
             }
@@ -344,6 +364,8 @@ impl Cause {
             | Cause::Stale { .. }
             | Cause::StaleCopy { .. }
             | Cause::PromotedLater { .. }
+            | Cause::NoNode { .. }
+            | Cause::Unrunnable { .. }
             | Cause::Unexplained { .. } => Remedy::Manual,
         }
     }

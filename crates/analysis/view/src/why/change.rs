@@ -45,6 +45,10 @@ impl Target for Cib {
             Remedy::RemoveConstraint { constraint, .. } => {
                 configuration(cib).constraints.retain(|it| **it.id() != **constraint);
             }
+            Remedy::RemoveRule(id) => configuration(cib).constraints.retain(|it| {
+                !matches!(it, Constraint::Location(it) if it.rule.as_ref().is_some_and(|it| it.id.as_deref() == Some(&**id)))
+            }),
+            Remedy::Meta(resource, name, value) => set_meta(cib, resource, name, value),
             Remedy::Allow { resource, node, exclusive } => {
                 configuration(cib).constraints.push(location(resource, node, Score::ZERO, *exclusive));
             }

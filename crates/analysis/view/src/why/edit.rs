@@ -67,7 +67,7 @@ impl Target for Configuration {
             Remedy::Attribute { id, name, value, .. } => {
                 configuration.document.set_attribute(configuration.by_id(id)?, name, value)
             }
-            Remedy::RemoveConstraint { constraint: id, .. } => {
+            Remedy::RemoveConstraint { constraint: id, .. } | Remedy::RemoveRule(id) => {
                 configuration.document.remove(configuration.by_id(id)?)
             }
             _ => return None,

@@ -32,7 +32,13 @@ impl Run<'_> {
                 let taken = self.model.node_order.iter().filter(|it| search.occupied(leaf, **it).is_some());
                 let taken: Vec<String> = taken.map(|it| self.model.nodes[*it].name.to_string()).collect();
                 let instead = self.without.place(host, leaf).filter(|it| !taken.contains(it));
-                outlook(&part, &self.model.nodes[host].name, instead.as_deref(), node != host, &taken)
+                // the other instances would go on
+                match instead.is_none() && !taken.is_empty() {
+                    true => String::new(),
+                    false => {
+                        outlook(&part, &self.model.nodes[host].name, instead.as_deref(), node != host, &taken)
+                    }
+                }
             }
             Some((_, Err(launcher))) => {
                 format!("it waits for {}", self.model.resources[launcher].printable_id())

@@ -32,13 +32,33 @@ pub(super) fn ban(model: &Model, location: &Location, node: NodeId) -> Option<Ca
         model.resources[model.top_of(location.resource)].promotable && location.role != Role::Promoted;
     let guard = of(model, location, node)
         .or((is_replica && !constraint.id().starts_with("cli-")).then_some(Guard::Replica));
+    let (stored, rule) = stored_ids(model.cib, constraint);
     Some(Cause::Banned {
         resource: model.resources[location.resource].configured_id.to_string(),
         node: model.nodes[node].name.to_string(),
-        constraint: constraint.id().to_string(),
+        constraint: stored.to_owned(),
+        rule: rule.map(str::to_owned),
         promoted: location.role == Role::Promoted,
         guard,
     })
+}
+
+/// The id that a constraint has in the stored configuration. If the upgrade in memory has split that constraint into one for each
+/// rule (rule 1.2.9), also the id of this rule.
+pub(super) fn stored_ids<'c>(cib: &cib::Cib, constraint: &'c Constraint) -> (&'c str, Option<&'c str>) {
+    let split = || {
+        let Constraint::Location(it) = constraint else { return None };
+        let id = it.id.strip_prefix("pcmk__3_10_upgrade-")?.rsplit_once('-')?.0;
+        // after an upgrade of the stored configuration, the parts have lines of their own
+        let is_part =
+            |other: &Constraint| other.line() == it.line && *other.id() != it.id && other.id().contains(id);
+        cib.configuration
+            .constraints
+            .iter()
+            .any(is_part)
+            .then_some((id, Some(it.rule.as_ref()?.id.as_deref()?)))
+    };
+    split().unwrap_or((&**constraint.id(), None))
 }
 
 /// What makes the rule of a location apply to the node.

@@ -105,7 +105,10 @@ fn line(model: &Model, source: Option<u32>) -> String {
 
 fn constraint(model: &Model, index: u32) -> String {
     match model.cib.configuration.constraints.get(index as usize) {
-        Some(found) => format!("{}{}", found.id(), line(model, Some(index))),
+        Some(found) => match super::guard::stored_ids(model.cib, found) {
+            (id, Some(rule)) => format!("{id}, rule {rule}{}", line(model, Some(index))),
+            (id, None) => format!("{id}{}", line(model, Some(index))),
+        },
         None => "that was removed".to_owned(),
     }
 }

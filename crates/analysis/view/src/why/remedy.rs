@@ -122,6 +122,8 @@ pub enum Remedy {
         constraint: String,
         ban: Option<(String, String)>,
     },
+    /// One of several rules of a location constraint.
+    RemoveRule(String),
     Allow {
         resource: String,
         node: String,
@@ -279,6 +281,7 @@ impl Remedy {
                 format!("pcs resource clear {resource} {node}", node = shell_word(node))
             }
             Remedy::RemoveConstraint { constraint, .. } => format!("pcs constraint delete {constraint}"),
+            Remedy::RemoveRule(id) => format!("cibadmin --delete --xml-text '<rule id=\"{id}\"/>'"),
             Remedy::Allow { resource, node, exclusive: false } => {
                 format!("pcs constraint location {resource} prefers {node}=0", node = shell_word(node))
             }

@@ -123,7 +123,7 @@ impl<'c> Run<'c> {
 
     /// What keeps a resource from being as it should be.
     pub fn obstacles(&self, resource: ResourceId) -> Vec<Obstacle> {
-        Search::new(self).of(resource)
+        Search::answer(self, resource)
     }
 
     /// [`Model::origin`] by this run's own index.

@@ -1,5 +1,7 @@
 //! The answer as text.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use cib::value::Role;
 
 use super::{Contribution, Manager, Obstacle, Readiness, ResourceWhy, Shortfall, Why};
@@ -34,7 +36,47 @@ pub fn text(why: &Why) -> String {
 /// The same line by line.
 pub fn lines(why: &Why) -> Lines {
     let mut said = Vec::new();
-    why.parts.iter().flat_map(|it| part(it, why.manager, &mut said)).collect()
+    let mut instances = BTreeMap::<&str, Vec<&ResourceWhy>>::new();
+    why.parts.iter().for_each(|it| instances.entry(&it.name).or_default().push(it));
+    instances.retain(|_, all| {
+        all.len() > 1 && all.iter().all(|it| is_plain(it)) && all.iter().any(|it| it.shortfall.is_none())
+    });
+    let mut out = Vec::new();
+    for it in &why.parts {
+        match instances.get(&*it.name) {
+            Some(all) if std::ptr::eq(all[0], it) => out.extend(healthy_clone(all, why.manager)),
+            Some(_) => {}
+            None => out.extend(part(it, why.manager, &mut said)),
+        }
+    }
+    out
+}
+
+/// An instance without a role, about which there is nothing to say but where it runs. A spare one runs nowhere.
+fn is_plain(it: &ResourceWhy) -> bool {
+    let is_spare = it.active_on.is_empty() && it.obstacles.iter().any(Obstacle::is_surplus);
+    let stays =
+        it.next_role == Role::Started && it.active_on == it.planned_on.as_slice() && it.actions.is_empty();
+    is_spare
+        || stays
+            && it.shortfall.is_none()
+            && it.obstacles.is_empty()
+            && !it.is_failed
+            && it.in_progress.is_none()
+}
+
+fn healthy_clone(all: &[&ResourceWhy], manager: Manager) -> Lines {
+    let nodes = Vec::from_iter(BTreeSet::from_iter(all.iter().flat_map(|it| it.active_on.clone())));
+    let title =
+        format!("{}: {}, and that is where it should be", all[0].name, state_text(Role::Started, &nodes));
+    let notes =
+        BTreeSet::from_iter(all.iter().flat_map(|it| it.whereabouts.iter().chain(&it.fast_detection)));
+    let remarks = BTreeSet::from_iter(all.iter().flat_map(|it| &it.remarks));
+    let mut out = vec![(Style::Title, title)];
+    out.extend(notes.into_iter().map(|it| (Style::Plain, format!("  {it}"))));
+    out.extend(remarks.into_iter().map(|it| (Style::Notable, format!("  ! {it}"))));
+    all.iter().for_each(|it| failover(&it.failover, manager, &mut out));
+    out
 }
 
 /// `said` are the obstacles of the parts before: instances of a clone mostly share them.

@@ -131,6 +131,20 @@ fn cause(it: &Cause) -> String {
                 "order constraint {constraint} makes {resource} wait for an action that too few instances can run"
             )
         }
+        Cause::NoNode { resource, reasons } => {
+            format!("no node is left for {resource}: {}", reasons.join("; "))
+        }
+        Cause::Unrunnable { action, waits_for, constraint, unpromotable } => {
+            let waits = waits_for.as_ref().map(|it| format!(": it waits for the {it}")).unwrap_or_default();
+            let lacks = unpromotable
+                .as_ref()
+                .map(|it| format!(", and {it} lacks promotable=true"))
+                .unwrap_or_default();
+            format!(
+                "the {action} cannot run{waits}{}{lacks}",
+                in_parentheses(constraint.as_deref().unwrap_or_default())
+            )
+        }
         Cause::NoStandby { resource } => {
             format!(
                 "{resource} has no standby that its agent has rated as in sync: if replication is synchronous, commits may be blocked"
@@ -253,13 +267,14 @@ fn placement(it: &Cause) -> String {
         Cause::Banned { resource, node, constraint, guard: Some(Guard::Drbd { .. }), .. } => format!(
             "DRBD has marked the copy of {resource} on {node} as out of date, so it cannot take over (constraint {constraint})"
         ),
-        Cause::Banned { resource, node, constraint, promoted, guard } => {
+        Cause::Banned { resource, node, constraint, rule, promoted, guard } => {
+            let rule = rule.as_ref().map(|it| format!("rule {it} of ")).unwrap_or_default();
             let role = if *promoted { "the promoted role of " } else { "" };
             let because = match guard {
                 Some(Guard::Attributes { values, .. }) => format!(", where {}", attribute_values(values)),
                 _ => String::new(),
             };
-            format!("constraint {constraint} keeps {role}{resource} off {node}{because}")
+            format!("{rule}constraint {constraint} keeps {role}{resource} off {node}{because}")
         }
         Cause::NotAllowed { resource, node, exclusive: false } => {
             format!("nothing allows {resource} on {node} (symmetric-cluster is false)")
@@ -382,6 +397,10 @@ fn short(it: &Cause) -> String {
         Cause::LastVote { .. } => "quorum would be lost with one more node".to_owned(),
         Cause::QuorumUnknown => "quorum without a node depends on Corosync's settings".to_owned(),
         Cause::UnmetOrder { constraint, .. } => format!("order {constraint} cannot be met"),
+        Cause::NoNode { .. } => "no node satisfies its constraints".to_owned(),
+        Cause::Unrunnable { unpromotable: Some(clone), .. } => format!("{clone} is not promotable"),
+        Cause::Unrunnable { waits_for: Some(first), .. } => format!("waits for the {first}"),
+        Cause::Unrunnable { action, .. } => format!("the {action} cannot run"),
         Cause::NoStandby { .. } => "no standby in sync, commits may be blocked".to_owned(),
         Cause::NoOtherNode => "no other node can take over".to_owned(),
         Cause::NotAssessed => "the cluster is too large to check the loss of every host".to_owned(),

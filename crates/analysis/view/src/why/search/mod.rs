@@ -4,6 +4,7 @@
 //! the one that needs the least is explained.
 
 pub(crate) mod attributes;
+mod fallback;
 mod history;
 mod place;
 mod promotion;
@@ -87,11 +88,26 @@ pub(crate) struct Search<'r, 'c> {
     partial: BTreeMap<ResourceId, Vec<Obstacle>>,
     /// How often a result was cut short.
     cuts: usize,
+    /// A first search has found nothing, so the scheduler's own words are an answer.
+    falls_back: bool,
 }
 
 impl<'r, 'c> Search<'r, 'c> {
     pub fn new(run: &'r Run<'c>) -> Search<'r, 'c> {
-        Search { run, model: &run.model, open: Vec::new(), partial: BTreeMap::new(), cuts: 0 }
+        Search {
+            run,
+            model: &run.model,
+            open: Vec::new(),
+            partial: BTreeMap::new(),
+            cuts: 0,
+            falls_back: false,
+        }
+    }
+
+    /// The same as [`Search::of`]. A resource that falls short gets an answer even if no cause is known.
+    pub fn answer(run: &'r Run<'c>, resource: ResourceId) -> Vec<Obstacle> {
+        let found = Search::new(run).of(resource);
+        if found.is_empty() { Search { falls_back: true, ..Search::new(run) }.of(resource) } else { found }
     }
 
     /// All that has to change before the resource is as it should be; empty if nothing is wrong with it.
@@ -100,7 +116,9 @@ impl<'r, 'c> Search<'r, 'c> {
             let none = self.of_no_instances(resource).into_iter();
             return none.chain(self.hands_off(resource)).map(here).collect();
         };
-        if let Some(known) = self.run.known.borrow().get(&leaf) {
+        if let Some(known) =
+            self.run.known.borrow().get(&leaf).filter(|it| !self.falls_back || !it.is_empty())
+        {
             return known.clone();
         }
         if self.open.contains(&leaf) || self.open.len() >= DEEPEST || self.partial.contains_key(&leaf) {
@@ -111,8 +129,11 @@ impl<'r, 'c> Search<'r, 'c> {
         self.open.push(leaf);
         let mut found = self.look_at(leaf, shortfall);
         self.open.pop();
+        if found.is_empty() && self.falls_back {
+            found.extend(self.fallback(leaf).map(here));
+        }
         said_once(&mut found);
-        match self.cuts == cuts {
+        match self.cuts == cuts && !self.falls_back {
             true => self.run.known.borrow_mut().insert(leaf, found.clone()),
             false => self.partial.insert(leaf, found.clone()),
         };

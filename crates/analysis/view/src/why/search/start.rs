@@ -134,7 +134,11 @@ impl Search<'_, '_> {
     }
 
     /// Impossible actions that the action waits for, each with the order constraint on the way.
-    fn blocked_inputs(&self, id: ActionId, constraint: Option<u32>) -> Vec<(ActionId, Option<u32>)> {
+    pub(super) fn blocked_inputs(
+        &self,
+        id: ActionId,
+        constraint: Option<u32>,
+    ) -> Vec<(ActionId, Option<u32>)> {
         let inputs = self.model.actions[id].inputs.iter().rev();
         let blocked = inputs.filter(|input| {
             GATES.into_iter().any(|gate| input.properties.has(gate))
