@@ -303,6 +303,32 @@ fn without_fencing_what_is_cut_off_runs_twice() {
 }
 
 #[test]
+fn a_split_names_all_that_would_run_twice() {
+    let other = "primitive address Dummy op monitor interval=10s\nlocation a address 50: n1";
+    let cluster = cluster(&["property stonith-enabled=false", WEB, PREFERS, other], "web address||");
+    let text = after(&cluster, Cut, "n1").runs_twice.unwrap();
+    assert!(text.contains("web") && text.contains("address"), "{text}");
+}
+
+#[test]
+fn a_cluster_file_system_without_fencing_stays_down() {
+    let lines =
+        ["property stonith-enabled=false", "primitive fs Filesystem params fstype=gfs2\nclone all fs"];
+    let outcome = after(&cluster(&lines, "fs|fs|fs"), Power, "n3");
+    assert!(outcome.verdict == Fails && ends(&outcome).contains("locks of n3"), "{outcome:#?}");
+}
+
+#[test]
+fn a_fencing_through_the_bmc_of_another_host_is_no_pass() {
+    let bmc = |host: &str, address: &str| {
+        format!("primitive bmc-{host} stonith:fence_ipmilan params ip={address} pcmk_host_list={host}")
+    };
+    let devices = [bmc("n1", "192.0.2.1"), bmc("n2", "192.0.2.1"), bmc("n3", "192.0.2.3")].join("\n");
+    let cluster = cluster(&[&devices, WEB], "web||");
+    assert_eq!(["n1", "n3"].map(|it| after(&cluster, Power, it).verdict), [Unknown, Survives]);
+}
+
+#[test]
 fn a_guest_fails_and_comes_back_with_its_machine() {
     let vm = "primitive vm Dummy meta remote-node=guest remote-addr=192.0.2.8 op monitor interval=10s";
     let cluster = cluster(&[FENCE, vm, WEB, STICKY, "location l web inf: guest"], "||vm");

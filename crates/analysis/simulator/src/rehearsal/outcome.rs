@@ -4,8 +4,10 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::options::NoQuorumPolicy;
+use cib::value::Role;
 use cluster::fencing::WATCHDOG_DEVICE;
 use cluster::fencing::method::Method;
+use cluster::fencing::mixup::{Mixup, mixups};
 use cluster::{FenceRecord, FenceState};
 use view::health;
 use view::why::{self, Cause, Facts, NodeTrouble, Obstacle};
@@ -112,6 +114,9 @@ impl Rehearsal {
                 "{host} loses only its storage and keeps quorum, so its other services may run twice"
             ));
         }
+        if let Some(mixup) = self.mixup(watch.begun) {
+            outcome.doubt(mixup.to_string());
+        }
         if let Some(id) = self.lone_primary(watch) {
             outcome.doubt(format!(
                 "{id} is left without a standby: if replication is synchronous, commits are blocked"
@@ -124,6 +129,16 @@ impl Rehearsal {
             }
         }
         outcome
+    }
+
+    /// A device that has been used may have reset another host than its target.
+    fn mixup(&self, since: u64) -> Option<Mixup> {
+        let is_used = |(node, device): &(cluster::NodeName, String)| {
+            self.fencings(since).any(|it| it.target == *node && it.devices.contains(device))
+        };
+        mixups(&Vec::from_iter(self.world.wiring.devices.values().cloned()))
+            .into_iter()
+            .find(|it| it.nodes.iter().any(is_used))
     }
 
     /// Whether a service stays down, other than one that is bound to a host which is gone.
@@ -195,6 +210,11 @@ impl Rehearsal {
         {
             return "the remaining nodes have no quorum".to_owned();
         }
+        if let Some(host) = self.keeps_locks().filter(|_| self.base.catalog.locking.contains(id)) {
+            return format!(
+                "fencing is off, so {id} waits for the locks of {host} for ever, or both sides write"
+            );
+        }
         if let Some(reason) = self.stranded(id) {
             return reason;
         }
@@ -265,15 +285,30 @@ impl Rehearsal {
         for (host, resource, action) in done.chain(world.running_agents()) {
             copies.entry((resource, action)).or_default().insert(host);
         }
-        let what = copies.into_iter().find_map(|((resource, action), hosts)| {
+        let excess = |((resource, action), hosts): ((&str, &str), BTreeSet<&str>)| {
             let (state, limit) = match (action, catalog.parts.get(catalog.part_of(resource))) {
                 ("start", part) if part.is_none_or(|it| !it.is_cloned) => ("active", 1),
                 ("promote", Some(part)) => ("promoted", part.promoted_max),
                 _ => return None,
             };
-            (hosts.len() > limit)
-                .then(|| format!("{resource} is {state} on {}", Vec::from_iter(hosts).join(" and ")))
-        })?;
+            (hosts.len() > limit).then(|| (resource.to_owned(), state, Vec::from_iter(hosts).join(" and ")))
+        };
+        let (first, state, hosts) = copies.into_iter().find_map(excess)?;
+        // the simulation ends at the first one, so the plans of both sides show the others
+        let (plans, mut planned) = (self.own_plans(), BTreeMap::<(&str, &str), BTreeSet<&str>>::new());
+        plans.iter().for_each(|(host, resource, action)| {
+            _ = planned.entry((resource, action)).or_default().insert(host)
+        });
+        let others = planned.into_iter().filter_map(excess).filter(|it| it.0 != first);
+        let others = Vec::from_iter(
+            others.map(|it| if it.1 == "active" { it.0 } else { format!("the primary of {}", it.0) }),
+        );
+        let more = if others.is_empty() {
+            String::new()
+        } else {
+            format!(", and {} would run twice too", others.join(", "))
+        };
+        let what = format!("{first} is {state} on {hosts}{more}");
         let why = if !options.fencing_enabled {
             "fencing is off"
         } else if options.fencing_watchdog_timeout != 0 && world.bus.two_node {
@@ -282,6 +317,32 @@ impl Rehearsal {
             "it does not wait for fencing (see the waivers in 'systole doctor'; if none applies, please report this)"
         };
         Some(format!("{what}: {why}"))
+    }
+
+    /// What each host is to run or promote according to its own CIB: the host, the service and the action.
+    fn own_plans(&self) -> Vec<(&str, String, &'static str)> {
+        let mut all = Vec::new();
+        for (host, node) in self.world.hosts.values().filter_map(|it| Some((it, it.node.as_ref()?))) {
+            let (cib, now) = (node.cib(), self.world.now(host.clock).local());
+            let model = scheduler::plan(&cib, now.into(), scheduler::model::PlanOptions::default()).model;
+            let own = model
+                .resources
+                .values()
+                .filter(|it| it.assigned.is_some_and(|it| *model.nodes[it].name == *host.name));
+            for it in
+                own.filter(|it| it.is_primitive() && self.base.catalog.parts.contains_key(&*it.configured_id))
+            {
+                let actions =
+                    [("start", it.next_role > Role::Stopped), ("promote", it.next_role == Role::Promoted)];
+                all.extend(
+                    actions
+                        .iter()
+                        .filter(|it| it.1)
+                        .map(|(action, _)| (&*host.name, it.configured_id.to_string(), *action)),
+                );
+            }
+        }
+        all
     }
 
     /// Why the result of a host's failure depends on quorum settings that are not known or not simulated.

@@ -81,7 +81,17 @@ impl Rehearsal {
     /// A host that is fenced while it is a member holds its locks until the others notice that it is gone.
     fn are_locks_blocked(&self) -> bool {
         let is_unnoticed = |host: &Host| host.lost_at.is_some() && !self.lost.contains_key(&host.name);
-        self.unfenced().is_some() || self.cut.is_empty() && self.world.hosts.values().any(is_unnoticed)
+        self.unfenced().is_some()
+            || self.keeps_locks().is_some()
+            || self.cut.is_empty() && self.world.hosts.values().any(is_unnoticed)
+    }
+
+    /// A lost host whose locks are never released, because fencing is off.
+    pub(super) fn keeps_locks(&self) -> Option<&String> {
+        let catalog = &self.base.catalog;
+        let had_locks =
+            |host: &&String| catalog.locking.iter().any(|it| catalog.parts[it].place.active.contains(*host));
+        self.lost.keys().find(had_locks).filter(|_| !self.base.options.fencing_enabled)
     }
 
     /// Lets one slice of time pass. True if something runs elsewhere afterwards.

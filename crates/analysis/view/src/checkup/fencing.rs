@@ -4,8 +4,8 @@ use change::Configuration;
 use cib::Cib;
 use cib::iso8601::Clock;
 use cluster_types::fencing::devices::Devices;
-use cluster_types::fencing::outlook;
 use cluster_types::fencing::race::Race;
+use cluster_types::fencing::{mixup, outlook};
 
 use super::{Advice, Remedy, Topic, has_priorities, has_priority_delay};
 
@@ -19,7 +19,14 @@ pub(super) fn advice(configuration: &Configuration, cib: &Cib, now: Clock) -> Ve
         .filter(|_| !options.fencing_tie_breaker)
         .into_iter()
         .chain(only_bmc)
+        .chain(mixup::mixups(&devices.devices).iter().filter(|_| options.fencing_enabled).map(same_machine))
         .collect()
+}
+
+fn same_machine(it: &mixup::Mixup) -> Advice {
+    let fix =
+        "correct the address or plug with 'pcs stonith update', and then test the fencing of both nodes";
+    Advice::new(Topic::SameMachine, it.to_string(), Remedy::Steps(fix.to_owned())).of(&it.nodes[0].1)
 }
 
 fn race(configuration: &Configuration, devices: &Devices) -> Option<Advice> {

@@ -1,18 +1,18 @@
 //! Configurations that are valid and yet will hurt, each with the reason and a fix. [`tried`] tries the fixes.
 
+mod experiments;
 mod fencing;
 mod placement;
 mod storage;
 mod trial;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use cib::iso8601::{DateTime, Surroundings};
 use cib::value::parse_interval;
 use cluster_types::fencing::race::TIE_BREAKER;
 use xml::NodeId;
 
-use change::configuration::RESOURCE_TAGS;
 use change::{Configuration, properties};
 pub use trial::tried;
 
@@ -55,6 +55,7 @@ pub enum Topic {
     MovesBack,
     ApartThoughOrdered,
     OnlyBmc,
+    SameMachine,
     OutweighedColocation,
     DrbdWithoutNotify,
     MountBeforePromotion,
@@ -76,6 +77,7 @@ impl Topic {
             Topic::MovesBack => 34,
             Topic::ApartThoughOrdered => 35,
             Topic::OnlyBmc => 27,
+            Topic::SameMachine => 30,
             Topic::OutweighedColocation => 37,
             Topic::DrbdWithoutNotify => 38,
             Topic::MountBeforePromotion => 39,
@@ -109,6 +111,7 @@ impl Topic {
             Topic::OnlyBmc => {
                 "a BMC loses power with its host; there is then no failover until you confirm the fencing by hand"
             }
+            Topic::SameMachine => "the fencing reports success while the lost node still runs its services",
             Topic::OutweighedColocation => "clients that come through it reach a replica",
             Topic::DrbdWithoutNotify => {
                 "the agent refuses to run, or does not update its promotion score in time"
@@ -130,7 +133,7 @@ impl Topic {
 
     /// Whether a service is in danger, and not only somebody's time.
     pub fn is_grave(self) -> bool {
-        matches!(self, Topic::SplitBrain | Topic::WatchdogWithoutQuorum)
+        matches!(self, Topic::SplitBrain | Topic::WatchdogWithoutQuorum | Topic::SameMachine)
     }
 }
 
@@ -144,8 +147,6 @@ fn advice(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool) -> Ve
     found.extend(left_by_moves(configuration, is_over));
     found.extend(unwatched(configuration));
     found.extend(short_timeouts(configuration));
-    found.extend(moves_back(configuration));
-    found.extend(apart_though_ordered(configuration));
     found.extend(storage::advice(configuration));
     found
 }
@@ -473,100 +474,6 @@ fn short_timeouts(configuration: &Configuration) -> Vec<Advice> {
     measured.filter_map(advice).collect()
 }
 
-/// The stickiness that is recommended as a default.
-const STICKINESS: i32 = 100;
-
-fn moves_back(configuration: &Configuration) -> Vec<Advice> {
-    const NAME: &str = "resource-stickiness";
-    let defaults = configuration.section("rsc_defaults").map(|section| configuration.descendants(section));
-    let is_sticky = |it: &NodeId| configuration.attribute(*it, "name") == NAME;
-    if defaults.unwrap_or_default().iter().any(is_sticky)
-        || option(configuration, &["default-resource-stickiness"]).is_some()
-    {
-        return Vec::new();
-    }
-    let (resources, mut scores) = (by_id(configuration), BTreeMap::new());
-    for location in constraints(configuration, "rsc_location")
-        .into_iter()
-        .filter(|it| change::moves::Way::of(configuration.id(*it)).is_none())
-    {
-        let (id, score) =
-            (configuration.attribute(location, "rsc"), configuration.attribute(location, "score"));
-        let score =
-            if score.trim_start_matches('+') == "INFINITY" { i32::MAX } else { score.parse().unwrap_or(0) };
-        let Some(resource) =
-            resources.get(id).copied().filter(|it| score > 0 && !configuration.is_fence_device(*it))
-        else {
-            continue;
-        };
-        let top = std::iter::successors(Some(resource), |it| configuration.container(*it))
-            .last()
-            .unwrap_or(resource);
-        if !configuration.descendants(top).iter().any(is_sticky) {
-            scores.entry(id).and_modify(|sum: &mut i32| *sum = sum.saturating_add(score)).or_insert(score);
-        }
-    }
-    let advice = |id: &str, fix| {
-        Advice::new(Topic::MovesBack, format!("{id} prefers a node and has no resource-stickiness"), fix)
-            .of(id)
-    };
-    if scores.values().all(|it| *it < STICKINESS) {
-        return Vec::from_iter(
-            scores.keys().next().map(|id| advice(id, Remedy::ResourceDefault(NAME, STICKINESS.to_string()))),
-        );
-    }
-    let stickiness = |score: i32| cib::Score::new(i64::from(score.max(STICKINESS - 1)) + 1).to_string();
-    scores
-        .into_iter()
-        .map(|(id, score)| advice(id, Remedy::Meta(id.to_owned(), NAME, stickiness(score))))
-        .collect()
-}
-
-fn apart_though_ordered(configuration: &Configuration) -> Vec<Advice> {
-    let resources = by_id(configuration);
-    // members are with their group, and a constraint on a clone is about the whole
-    let top = |id: &str| {
-        let element = *resources.get(id)?;
-        let around = std::iter::successors(Some(element), |it| configuration.container(*it));
-        around.filter(|it| RESOURCE_TAGS.contains(&configuration.name(*it))).last()
-    };
-    let pair = |it: NodeId, names: [&str; 2]| names.map(|name| top(configuration.attribute(it, name)));
-    let together: BTreeSet<[Option<NodeId>; 2]> = constraints(configuration, "rsc_colocation")
-        .into_iter()
-        .map(|it| pair(it, ["rsc", "with-rsc"]))
-        .collect();
-    let has_sets = constraints(configuration, "rsc_colocation")
-        .into_iter()
-        .any(|it| !configuration.children(it).is_empty());
-    let single =
-        |it: Option<NodeId>| it.is_some_and(|it| ["primitive", "group"].contains(&configuration.name(it)));
-    // an instance on a node without a replica never starts
-    let is_clone_after_bundle = |first: Option<NodeId>, then: Option<NodeId>| {
-        let is_interleave = |it: NodeId| {
-            configuration.attribute(it, "name") == "interleave"
-                && cib::value::is_true(Some(configuration.attribute(it, "value")))
-        };
-        first.is_some_and(|it| configuration.name(it) == "bundle")
-            && then.is_some_and(|it| configuration.descendants(it).into_iter().any(is_interleave))
-    };
-    let advice = |it: NodeId| {
-        let [first, then] = pair(it, ["first", "then"]);
-        let is_apart = (single(first) && single(then) || is_clone_after_bundle(first, then))
-            && first != then
-            && !has_sets
-            && configuration.attribute(it, "kind") != "Optional"
-            && !together.contains(&[first, then])
-            && !together.contains(&[then, first]);
-        let (first, then) = (configuration.id(first?), configuration.id(then?));
-        let what = format!("{then} starts after {first}, but is not colocated with it");
-        is_apart.then(|| {
-            Advice::new(Topic::ApartThoughOrdered, what, Remedy::Colocate(then.to_owned(), first.to_owned()))
-                .of(then)
-        })
-    };
-    constraints(configuration, "rsc_order").into_iter().filter_map(advice).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -627,35 +534,6 @@ mod tests {
         let promotable = format!("<master id='dbs'>{}</master>", db(""));
         assert_eq!(topics(&promotable, &[]), [Topic::PromotedUnwatched]);
         assert_eq!(topics(&promotable.replace("<op ", "<op role='Master' "), &[]), []);
-    }
-
-    #[test]
-    fn an_order_is_no_colocation() {
-        let (web, order) =
-            (db("").replace("db", "web").replace("'m'", "'n'"), "<rsc_order id='o' first='db' then='web'/>");
-        let with = "<rsc_colocation id='c' rsc='web' with-rsc='db'/>";
-        let topics = |constraints: &str| {
-            let all = found(TWO, &(db("") + &web), &format!("<constraints>{constraints}</constraints>"));
-            all.into_iter().map(|(topic, _)| topic).collect::<Vec<_>>()
-        };
-        assert_eq!(topics(order), [Topic::ApartThoughOrdered]);
-        assert_eq!(topics(&format!("{order}{with}")), []);
-    }
-
-    #[test]
-    fn an_interleaved_clone_needs_a_colocation_with_the_bundle_before_it() {
-        let order = "<constraints><rsc_order id='o' first='box' then='dbs'/></constraints>";
-        for (interleave, expected) in [("true", true), ("false", false)] {
-            let meta = format!(
-                "<meta_attributes id='a'><nvpair id='i' name='interleave' value='{interleave}'/></meta_attributes>"
-            );
-            let resources = format!(
-                "<bundle id='box'><podman image='box'/></bundle><clone id='dbs'>{meta}{}</clone>",
-                db("")
-            );
-            let all = found(TWO, &resources, order);
-            assert_eq!(all.iter().any(|(topic, _)| *topic == Topic::ApartThoughOrdered), expected, "{all:?}");
-        }
     }
 
     #[test]

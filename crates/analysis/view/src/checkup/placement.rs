@@ -2,44 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use cib::Cib;
-use cib::iso8601::Clock;
 use cib::value::{Role, Score};
-use scheduler::model::{Model, NodeId, PlanOptions, Resource, ResourceId};
-use scheduler::state::find_resource;
+use scheduler::model::{Model, NodeId, Resource, ResourceId};
 
 use super::{Advice, Remedy, Topic};
-use crate::health::subjects::Subjects;
 
 /// More than any usual stickiness, and still no mandatory colocation.
 const STRONG_SCORE: &str = "100000";
 
-/// Adds such advice, and drops what the constraints show to be intended.
-pub(super) fn revise(all: &mut Vec<Advice>, cib: &Cib, now: Clock) {
-    let model = scheduler::plan(cib, now, PlanOptions::default()).model;
-    let subjects = Subjects::of(&model);
-    let within = |id: &str| {
-        let whole = find_resource(&model, id)?;
-        subjects
-            .all
-            .iter()
-            .position(|it| it.instances.iter().any(|it| *it == whole || model.is_ancestor(whole, *it)))
-    };
-    all.retain(|it| match &it.fix {
-        Remedy::Colocate(one, other) => within(one)
-            .zip(within(other))
-            .is_none_or(|(one, other)| !subjects.hosts(one).is_disjoint(subjects.hosts(other))),
-        Remedy::Meta(id, ..) if it.topic == Topic::MovesBack => {
-            within(id).is_none_or(|it| subjects.bound_to(it).is_none())
-        }
-        _ => true,
-    });
-    all.extend(outweighed(&model));
-    all.extend(lone_address(&model));
+/// `model` is scheduled.
+pub(super) fn advice(model: &Model) -> Vec<Advice> {
+    outweighed(model).into_iter().chain(lone_address(model)).collect()
 }
 
 /// Where the primitives of a resource will run, or be promoted.
-fn places(model: &Model, id: ResourceId, promoted: bool) -> BTreeSet<NodeId> {
+pub(super) fn places(model: &Model, id: ResourceId, promoted: bool) -> BTreeSet<NodeId> {
     let it = &model.resources[id];
     let counts = it.is_primitive()
         && if promoted { it.next_role == Role::Promoted } else { it.next_role > Role::Stopped };

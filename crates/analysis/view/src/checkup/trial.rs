@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use change::Configuration;
 use cib::iso8601::Clock;
 
-use super::{Advice, Remedy, Topic, fencing, placement};
+use super::{Advice, Remedy, Topic, experiments, fencing, placement};
 use crate::health::subjects::ACCEPTED;
 use crate::preview::Trial;
 use crate::why::Risk;
@@ -27,7 +27,7 @@ pub fn tried(
     is_wanted: impl Fn(Topic) -> bool,
 ) -> Vec<(Advice, Risk)> {
     let mut by_topic: BTreeMap<Topic, Vec<Advice>> = BTreeMap::new();
-    for it in untried(configuration, now)
+    for it in untried(configuration, now, &is_wanted)
         .into_iter()
         .filter(|it| is_wanted(it.topic) && !is_accepted(configuration, it))
     {
@@ -54,12 +54,20 @@ pub fn tried(
     found
 }
 
-fn untried(configuration: &Configuration, now: Clock) -> Vec<Advice> {
+/// Topics that take further runs of the scheduler are left out unless they are wanted.
+fn untried(configuration: &Configuration, now: Clock, is_wanted: &dyn Fn(Topic) -> bool) -> Vec<Advice> {
     let is_over = |constraint| super::is_over(configuration.document.element(constraint), now.now);
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let mut all = super::advice(configuration, is_over);
     all.extend(fencing::advice(configuration, &cib, now));
-    placement::revise(&mut all, &cib, now);
+    let model = scheduler::plan(&cib, now, scheduler::model::PlanOptions::default()).model;
+    all.extend(placement::advice(&model));
+    if is_wanted(Topic::MovesBack) {
+        all.extend(experiments::moves_back(configuration, &model, now));
+    }
+    if is_wanted(Topic::ApartThoughOrdered) {
+        all.extend(experiments::apart_though_ordered(&model, now));
+    }
     all
 }
 
@@ -81,7 +89,9 @@ fn try_out(configuration: &Configuration, now: Clock, all: &[Advice]) -> Effect 
     trial.replace(changed.document);
     trial.settle();
     let subjects = BTreeSet::from_iter(all.iter().map(|it| (it.topic, &it.what)));
-    let left = untried(&Configuration::new(trial.document().clone()), now);
+    let left = untried(&Configuration::new(trial.document().clone()), now, &|topic| {
+        all.iter().any(|it| it.topic == topic)
+    });
     let preview = trial.finish();
     let touched = || preview.services.iter().filter(|it| !it.anyway && !it.is_fence_device);
     Effect {
@@ -134,6 +144,7 @@ fn usual_risk(topic: Topic) -> Risk {
         | Topic::WithoutDlm => Risk::Interrupts,
         Topic::FenceRace
         | Topic::OnlyBmc
+        | Topic::SameMachine
         | Topic::UnusedPriorityDelay
         | Topic::Unwatched
         | Topic::PromotedUnwatched

@@ -29,6 +29,12 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (25, &[Critical], "Watchdog fencing is unsafe, because both nodes keep running after a split."),
     (26, &[Warning], "`priority-fencing-delay` has no effect, because all nodes have the same priority."),
     (27, &[Note], "Only a BMC can fence a node, and it loses power with its host."),
+    (
+        29,
+        &[Warning],
+        "The `corosync.conf` of a report or of Pacemaker lacks a quorum setting, or has an unknown one.",
+    ),
+    (30, &[Critical], "Fence devices of different nodes point at the same machine."),
     (31, &[Warning], "A move or ban has left a constraint."),
     (32, &[Warning], "A resource has no monitor that runs."),
     (33, &[Warning], "An operation's timeout is too short."),

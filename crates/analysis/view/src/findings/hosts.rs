@@ -11,6 +11,8 @@ const SHUTDOWN_DELAY: u64 = 30 * 60;
 
 /// What a command has found out on its own host.
 pub struct Local {
+    /// That of a report, or of a Pacemaker that runs here.
+    pub corosync: Option<change::corosync::Section>,
     pub zone: cib::iso8601::Zone,
     /// Why the loss of the sbd disk would reset it, and what to do.
     pub disk_loss: Option<(String, String)>,

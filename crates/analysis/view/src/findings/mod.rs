@@ -13,6 +13,7 @@ mod roots;
 mod services;
 mod switches;
 pub mod timing;
+mod votes;
 mod waivers;
 
 pub use catalog::FINDINGS;
@@ -156,6 +157,7 @@ pub fn all(cluster: Cluster<'_>, live: Option<&api::Status>, local: &Local) -> V
     found.extend(hosts::findings(live, local));
     found.extend(live.into_iter().flat_map(|it| timing::findings(cluster, it, local.zone)));
     found.extend(configuration::findings(cluster, local));
+    found.extend(local.corosync.iter().flat_map(votes::findings));
     found.extend(guards::offer(cluster.configuration).filter(|_| cluster.manager() == Manager::Systole));
     found
         .extend(client_links::offer(cluster.configuration).filter(|_| cluster.manager() == Manager::Systole));

@@ -58,9 +58,9 @@ impl Devices {
             let banned = banned_nodes(&names, cib, &nodes, input);
             let device = Device::new(&id, &agent, parameters, banned, unfences);
             warnings.extend(device.warnings.iter().cloned());
-            warnings.extend(shared_bmc(&device, &devices));
             devices.push(device);
         }
+        warnings.extend(super::mixup::mixups(&devices).iter().map(ToString::to_string));
         let levels = (configuration.fencing_levels.iter())
             .map(|level| Level {
                 target: level.target.clone(),
@@ -236,19 +236,6 @@ fn node_values(cib: &cib::Cib, input: &RuleInput<'_>) -> Vec<(String, Values)> {
         (node.uname.as_deref().unwrap_or(&node.id).to_owned(), values)
     };
     cib.configuration.nodes.iter().map(of_node).collect()
-}
-
-/// The warning for a device that has the BMC of an earlier one, and is meant for another node.
-fn shared_bmc(device: &Device, earlier: &[Device]) -> Option<String> {
-    let (address, [host]) = (device.bmc_address()?, &device.hosts[..]) else { return None };
-    let is_twin = |it: &&Device| {
-        matches!(&it.hosts[..], [other] if other != host) && it.bmc_address().as_ref() == Some(&address)
-    };
-    let twin = earlier.iter().find(is_twin)?;
-    Some(format!(
-        "{} for {host} and {} for {} have the same BMC address, {}: one of them would reset the wrong host",
-        device.id, twin.id, twin.hosts[0], address[0]
-    ))
 }
 
 /// Why a device that has to do with the watchdog is not used (rule 4.59.4).

@@ -4,6 +4,7 @@ pub mod device;
 pub mod devices;
 pub mod distrust;
 pub mod method;
+pub mod mixup;
 pub mod outlook;
 pub mod power;
 pub mod race;

@@ -45,8 +45,8 @@ use crate::silences::Silences;
 use crate::{EventKind, NodeName, RefusalCode, Reply, RequestId, Severity};
 use asking::Counter;
 pub use cluster_types::fencing::{
-    DC_CLIENT, REQUEST_TIMEOUT, WATCHDOG_AGENT, WATCHDOG_DEVICE, device, devices, distrust, method, outlook,
-    race, watchdog,
+    DC_CLIENT, REQUEST_TIMEOUT, WATCHDOG_AGENT, WATCHDOG_DEVICE, device, devices, distrust, method, mixup,
+    outlook, race, watchdog,
 };
 pub use device::{RegisteredDevice, agent_input};
 use devices::Devices;

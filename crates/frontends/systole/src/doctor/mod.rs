@@ -73,6 +73,7 @@ fn examine(mut source: Source) -> Result<(Vec<Finding>, Manager), Problem> {
         eprintln!("Note: {NO_STATUS}. Only its configuration is checked.");
     }
     let local = Local {
+        corosync: source.corosync.as_ref().map(|it| it.conf.clone()),
         zone: commands::clock::LOCAL,
         disk_loss: live.as_ref().and_then(|_| disk_loss()),
         shutdown_delay: live.as_ref().filter(|it| it.quorum.is_some()).and_then(|_| shutdown::delay()),
