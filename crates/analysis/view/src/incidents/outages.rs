@@ -55,7 +55,9 @@ pub(super) fn of_service(
     let mut all = Vec::new();
     let mut last: Option<(&str, End)> = None;
     for copy in &copies {
-        let before = last.filter(|(_, end)| end.down.is_some_and(|it| it <= copy.since));
+        // within one second of a log, a copy may have been found before the other one ended
+        let follows = |down: u64| down < copy.since || down == copy.since && down <= copy.earliest;
+        let before = last.filter(|(_, end)| end.down.is_some_and(follows));
         all.extend(before.map(|(from, end)| between(id, from, end, Some(copy), gaps, context)));
         let Some(end) = copy.end else { return all };
         let overlapping = last.filter(|_| before.is_none());

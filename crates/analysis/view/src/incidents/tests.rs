@@ -587,3 +587,17 @@ fn a_package_upgrade_is_an_outage_although_no_monitor_fails() {
     let all = shown(&own::record(&events, &context()), &context());
     assert_eq!(all, ["a package upgrade stopped web on node1; web down for 12 s to 15 s"]);
 }
+
+#[test]
+fn an_old_record_has_the_start_of_a_fenced_node_before_its_return() {
+    let all = summary(
+        "1@node3 view members=node1+node2+node3 came=node1+node2+node3 quorate=true
+        1000 fence_started target=node3 user=ann
+        1500 view members=node1+node2 lost=node3 quorate=true
+        1900 fence_done target=node3
+        20039 view members=node1+node2+node3 came=node3 quorate=true
+        20045@node2 view members=node1+node2+node3 came=node3 quorate=true
+        20086@node3 view members=node1+node2+node3 came=node1+node2+node3 quorate=true",
+    );
+    assert_eq!(all, ["fencing of node3 was requested by ann"]);
+}

@@ -167,6 +167,7 @@ fn identify_unions(runs: &mut [Run<'_>], all: &[Sighting<'_>]) {
                 runs[it.run].entries[..it.index].iter().rev().take(MAX_SEARCHED).all(|it| it.id != other.id)
             };
             entry.position.and(other.position).is_none()
+                && !other.is_repeat
                 && own.members == view.members
                 && is_mutual
                 && is_free()

@@ -139,7 +139,7 @@ impl<'r> Reader<'r> {
             &format!("the {} of {} had followed from this: {cause}", it.action, it.resource),
             false,
         );
-        self.step(plan, &format!("{text}, which is an incident of its own"), true);
+        self.step(plan, &format!("{text}, which is an incident of its own"), false);
         self.causes[plan].incident.may_interrupt |= matches!(&*it.action, "stop" | "demote" | "migrate_to");
     }
 
