@@ -28,6 +28,6 @@ fn offer(configuration: &Configuration, primitive: xml::NodeId) -> Option<Findin
     let what = format!("the service check of {id} runs only every {} s", interval / 1000);
     let (op, value) = (configuration.id(op).to_owned(), CHECK_INTERVAL.to_owned());
     let fix = Remedy::Attribute { tag: "op", id: op, name: "interval", value };
-    let found = Finding::new(30, Severity::Note, what, "that time adds to the outage after a hang", fix);
+    let found = Finding::new(58, Severity::Note, what, "that time adds to the outage after a hang", fix);
     Some(Finding { resources: vec![id], ..found })
 }

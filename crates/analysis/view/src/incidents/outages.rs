@@ -55,7 +55,9 @@ pub(super) fn of_service(
     let mut all = Vec::new();
     let mut last: Option<(&str, End)> = None;
     for copy in &copies {
-        let before = last.filter(|(_, end)| end.down.is_some_and(|it| it <= copy.since));
+        // within one second of a log, a copy may have been found before the other one ended
+        let follows = |down: u64| down < copy.since || down == copy.since && down <= copy.earliest;
+        let before = last.filter(|(_, end)| end.down.is_some_and(follows));
         all.extend(before.map(|(from, end)| between(id, from, end, Some(copy), gaps, context)));
         let Some(end) = copy.end else { return all };
         let overlapping = last.filter(|_| before.is_none());
@@ -90,8 +92,10 @@ fn between(
     let (first, last) = (end.last_seen.unwrap_or(began_ms), ended_ms.unwrap_or(context.end_ms));
     let gap_after = |time| Gap::within(gaps, time, last).find(|it| it.is_notable() && it.to_ms > time);
     let is_down_now = next.is_none() && context.services.get(id).is_some_and(|it| !it.is_up);
-    let down_until =
-        next.map(|it| it.earliest).or(is_down_now.then_some(last)).filter(|_| end.down.is_some());
+    let down_until = next
+        .map(|it| it.earliest.min(it.since))
+        .or(is_down_now.then_some(last))
+        .filter(|_| end.down.is_some());
     let down_until = down_until.unwrap_or(0).min(gap_after(began_ms).map_or(u64::MAX, |it| it.from_ms));
     let mut outage = Outage {
         service: id.to_owned(),

@@ -262,9 +262,9 @@ fn only_the_gateway_of_service_add_changes_what_survive_tests_and_it_hides_no_of
 #[test]
 fn doctor_offers_a_shorter_interval_for_a_service_check() {
     let unit = "primitive a systemd:a op monitor interval=10s timeout=100s";
-    assert_eq!(offer(&Saved::new(DELAY, unit), 30), None);
+    assert_eq!(offer(&Saved::new(DELAY, unit), 58), None);
     let saved = Saved::new(DELAY, &format!("{unit} meta service-check=tcp:80"));
-    says(&saved.run(&offer(&saved, 30).unwrap()), 0, "");
+    says(&saved.run(&offer(&saved, 58).unwrap()), 0, "");
     says(&saved.run("systole crm configure show a"), 0, "interval=1s timeout=100s");
-    assert_eq!(offer(&saved, 30), None);
+    assert_eq!(offer(&saved, 58), None);
 }
