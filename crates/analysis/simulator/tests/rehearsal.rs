@@ -305,7 +305,10 @@ fn without_fencing_what_is_cut_off_runs_twice() {
 #[test]
 fn a_split_names_all_that_would_run_twice() {
     let other = "primitive address Dummy op monitor interval=10s\nlocation a address 50: n1";
-    let cluster = cluster(&["property stonith-enabled=false", WEB, PREFERS, other], "web address||");
+    let cluster = cluster(
+        &["property stonith-enabled=false no-quorum-policy=ignore", WEB, PREFERS, other],
+        "web address||",
+    );
     let text = after(&cluster, Cut, "n1").runs_twice.unwrap();
     assert!(text.contains("web") && text.contains("address"), "{text}");
 }

@@ -129,7 +129,9 @@ pub(super) fn apart_though_ordered(model: &Model, now: Clock) -> Vec<Advice> {
         let is_interleaved =
             first.is_bundle() && cib::value::is_true(then.meta.get("interleave").map(|it| &**it));
         let can_part = match pair.map(|it| places(model, it, false).first().copied()) {
-            _ if !is_single => is_interleaved && is_apart(model),
+            _ if !is_single => {
+                is_interleaved && then.children.iter().any(|it| places(model, *it, false).is_empty())
+            }
             [Some(one), Some(other)] if one != other => {
                 let score = |id, node| preferences.get(&(id, node)).copied().unwrap_or(Score::ZERO);
                 // each is where its constraints want it
@@ -163,10 +165,11 @@ mod tests {
     fn topics(resources: &str, constraints: &str) -> Vec<Topic> {
         let plain =
             ["db", "web", "vip"].map(|id| format!("<primitive id='{id}' class='lsb' type='x'/>")).concat();
-        let [nodes, states] = ["node", "node_state in_ccm='true' crmd='online' join='member'"]
-            .map(|tag| format!("<{tag} id='1' uname='a'/><{tag} id='2' uname='b'/>"));
+        let [nodes, states] =
+            ["node", "node_state in_ccm='true' crmd='online' join='member' expected='member'"]
+                .map(|tag| format!("<{tag} id='1' uname='a'/><{tag} id='2' uname='b'/>"));
         let text = format!(
-            "<cib validate-with='pacemaker-4.0' have-quorum='1' dc-uuid='1'>\
+            "<cib validate-with='pacemaker-4.0' admin_epoch='0' epoch='1' num_updates='0' have-quorum='1' dc-uuid='1'>\
              <configuration><crm_config><cluster_property_set id='s'><nvpair id='f' \
              name='stonith-enabled' value='false'/></cluster_property_set></crm_config><nodes>{nodes}</nodes>\
              <resources>{plain}{resources}</resources><constraints>{constraints}</constraints></configuration>\
@@ -175,7 +178,7 @@ mod tests {
         let configuration = Configuration::new(xml::Document::parse(&text).expect("well-formed"));
         let (cib, now) = (
             Cib::from_document(&configuration.document).0,
-            cib::iso8601::DateTime::from_timestamp(0, 0).into(),
+            cib::iso8601::DateTime::from_timestamp(1_700_000_000, 0).into(),
         );
         let model = planned(&cib, now);
         let all =
