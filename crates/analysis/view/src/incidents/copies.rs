@@ -24,6 +24,8 @@ pub(super) struct Copy<'r> {
     pub earliest: u64,
     pub since: u64,
     pub end: Option<End>,
+    /// An agent has found it while another copy was running.
+    pub is_additional: bool,
     /// When an agent last showed it running, and when the cluster last counted on it.
     confirmed: u64,
     listed: u64,
@@ -145,7 +147,9 @@ impl<'r> Copies<'r> {
     /// An agent shows it running.
     pub fn found(&mut self, id: &'r str, node: &'r str, now: u64) {
         let is_lost = self.lost.contains_key(node);
+        let is_additional = !self.runs_on(id, node) && self.places(id).iter().any(|it| self.is_sound(id, it));
         let copy = self.add(id, node, now);
+        copy.is_additional |= is_additional;
         (copy.confirmed, copy.planned) = (now, None);
         copy.doubt.take_if(|_| copy.returned.is_some() || !is_lost);
     }

@@ -56,7 +56,7 @@ pub(super) fn of_service(
     let mut last: Option<(&str, End)> = None;
     for copy in &copies {
         // within one second of a log, a copy may have been found before the other one ended
-        let follows = |down: u64| down < copy.since || down == copy.since && down <= copy.earliest;
+        let follows = |down: u64| down < copy.since || down == copy.since && !copy.is_additional;
         let before = last.filter(|(_, end)| end.down.is_some_and(follows));
         all.extend(before.map(|(from, end)| between(id, from, end, Some(copy), gaps, context)));
         let Some(end) = copy.end else { return all };
