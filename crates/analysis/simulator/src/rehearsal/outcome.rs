@@ -319,16 +319,15 @@ impl Rehearsal {
         Some(format!("{what}: {why}"))
     }
 
-    /// What each host is to run or promote according to its own CIB: the host, the service and the action.
+    /// What each side of a split is to run or promote according to its own CIB: its first host, the service and the action.
     fn own_plans(&self) -> Vec<(&str, String, &'static str)> {
         let mut all = Vec::new();
         for (host, node) in self.world.hosts.values().filter_map(|it| Some((it, it.node.as_ref()?))) {
             let (cib, now) = (node.cib(), self.world.now(host.clock).local());
             let model = scheduler::plan(&cib, now.into(), scheduler::model::PlanOptions::default()).model;
-            let own = model
-                .resources
-                .values()
-                .filter(|it| it.assigned.is_some_and(|it| *model.nodes[it].name == *host.name));
+            let is_online = |name: &&str| model.nodes.values().any(|it| it.online && *it.name == **name);
+            let side = self.world.hosts.values().map(|it| &*it.name).find(is_online).unwrap_or(&*host.name);
+            let own = model.resources.values().filter(|it| it.assigned.is_some());
             for it in
                 own.filter(|it| it.is_primitive() && self.base.catalog.parts.contains_key(&*it.configured_id))
             {
@@ -338,7 +337,7 @@ impl Rehearsal {
                     actions
                         .iter()
                         .filter(|it| it.1)
-                        .map(|(action, _)| (&*host.name, it.configured_id.to_string(), *action)),
+                        .map(|(action, _)| (side, it.configured_id.to_string(), *action)),
                 );
             }
         }
