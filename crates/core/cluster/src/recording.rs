@@ -10,7 +10,8 @@ use crate::message::{Body, Message};
 use crate::node::Node;
 use crate::time::Now;
 
-const FORMAT: u32 = 1;
+/// In format 2, the node's own results have `ended_ms`. It would not recognise older ones as its own when they are delivered.
+const FORMAT: u32 = 2;
 
 const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
