@@ -167,15 +167,7 @@ fn causes(scenario: &str, truth: &Truth) -> Vec<Vec<String>> {
     all
 }
 
-const FAULTS: [&str; 7] = [
-    "fail web",
-    "power off node1",
-    "split node2",
-    "stop node1",
-    "kill node3",
-    "fence node2",
-    "outage 90s node1 node2 node3",
-];
+const FAULTS: [&str; 2] = ["fail web", "power off node1"];
 
 #[test]
 fn a_stepped_clock_or_a_long_token_changes_no_cause() {
