@@ -142,7 +142,7 @@ fn apply(arguments: &Arguments) -> Result<Outcome, Problem> {
         if removal.needs_stop {
             session.validate_first("systole", edit)?;
             return removal.carry_out(
-                &mut crate::service::watch(&mut session, crate::service::STOP_WAIT),
+                &mut crate::steps::watch(&mut session, crate::service::STOP_WAIT),
                 "systole",
                 edit,
             );

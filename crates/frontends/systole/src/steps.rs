@@ -2,9 +2,22 @@
 
 use std::io::{BufRead, BufReader};
 use std::os::fd::AsFd;
+use std::time::Duration;
 
+use commands::Session;
+use commands::watch::Watch;
 use host::plan::{Plan, Step, Voice};
 use host::{Places, cluster};
+
+/// Waits for the cluster, and prints what it waits for.
+pub fn watch(session: &mut Session, seconds: u32) -> Watch<'_> {
+    Watch {
+        session,
+        timeout: Duration::from_secs(seconds.into()),
+        say: &|line| eprintln!("{line}"),
+        guard: &|_| Ok(()),
+    }
+}
 
 /// Carries a command out, or shows its plan.
 pub fn with(
@@ -39,6 +52,24 @@ pub fn finish(command: &str, outcome: Result<(), commands::Problem>) -> std::pro
         .err()
         .map_or(0, |it| it.code);
     code.into()
+}
+
+/// For a command that reads the host's keys or copies its files.
+pub fn require_root() -> Result<(), commands::Problem> {
+    match rustix::process::geteuid().is_root() {
+        true => Ok(()),
+        false => Err(commands::Problem::new(
+            commands::exit::DENIED,
+            "permission denied: only root on a cluster node may do this",
+        )),
+    }
+}
+
+/// Has the hosts repeat their passive checks, without waiting. If that fails, the periodic checks follow.
+pub fn refresh_checks() {
+    let order = api::CheckOrder { action: api::CheckAction::Passive, subjects: Vec::new() };
+    let _ = client::Client::connect_once(client::Client::default_socket())
+        .and_then(|mut it| it.order_checks(&order));
 }
 
 /// Tells each step when it begins.

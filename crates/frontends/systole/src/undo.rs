@@ -73,7 +73,7 @@ fn take_back(number: u64, options: &agent_values::Protection) -> Result<String, 
         );
         return Err(Problem::new(exit::ERROR, text));
     }
-    let mut watch = service::watch(&mut session, service::STOP_WAIT);
+    let mut watch = crate::steps::watch(&mut session, service::STOP_WAIT);
     let (is_changed, kept) = match removal.has_guard() || removal.needs_stop {
         true => removal.carry_out(&mut watch, "systole", edit)?,
         false => watch.session.edit("systole", edit)?,

@@ -1,8 +1,10 @@
-//! The decisions of the PostgreSQL agent that keep acknowledged commits (`docs/internals/postgresql.md`).
+//! The decisions of the PostgreSQL agent that keep acknowledged commits (`docs/internals/postgresql-agent.md`).
 //!
 //! The cluster manager makes sure that there is at most one primary. This rule makes sure that it has all commits. The agent
 //! asks the servers, passes their answers to a [`Rule`], and carries out the steps that it gets back. `tests/commits` does the
 //! same for every order of events in a small cluster.
+
+#![warn(clippy::iter_over_hash_type)]
 
 mod history;
 mod lead;

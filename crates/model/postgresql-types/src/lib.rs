@@ -1,5 +1,7 @@
 //! What the PostgreSQL agent shares with `systole database` and the status: its parameters, its reports, and the jobs that it does on a host.
 
+#![warn(clippy::iter_over_hash_type)]
+
 mod database;
 pub mod jobs;
 mod report;

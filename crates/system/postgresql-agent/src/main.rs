@@ -1,5 +1,5 @@
 //! `ocf:systole:postgresql`: a promotable OCF agent for PostgreSQL that loses no acknowledged commit, and repairs its copies
-//! (`docs/internals/postgresql.md`). It runs under Systole and under Pacemaker, and calls only their `attrd_updater` and `crm_mon`.
+//! (`docs/internals/postgresql-agent.md`). It runs under Systole and under Pacemaker, and calls only their `attrd_updater` and `crm_mon`.
 //!
 //! The decisions are those of the crate `postgresql-rule`. The actions are short; a [`job`] does all that is slow. [`setup`] is the
 //! part of `systole database` that runs on each host.

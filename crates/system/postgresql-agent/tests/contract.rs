@@ -1,5 +1,7 @@
 //! What a cluster manager expects of an OCF agent, on a host without the database.
 
+#![allow(clippy::unwrap_used)]
+
 use std::process::Command;
 
 const PARAMETERS: [(&str, &str); 4] =

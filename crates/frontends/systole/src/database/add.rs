@@ -68,7 +68,7 @@ impl Add {
 
     pub(super) fn run(&self) -> Result<(), Problem> {
         let ((address, _), mut session) = (self.address()?, Session::open(None)?);
-        let mut watch = crate::service::watch(&mut session, self.timeout);
+        let mut watch = crate::steps::watch(&mut session, self.timeout);
         let configuration = watch.until(|_| Ok(None))?.configuration;
         let database = match databases(&configuration).iter().any(|it| configuration.id(*it) == self.name()) {
             true => self.existing(&configuration, address)?,

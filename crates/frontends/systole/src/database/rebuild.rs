@@ -29,7 +29,7 @@ pub struct Rebuild {
 impl Rebuild {
     pub(super) fn run(&self) -> Result<(), Problem> {
         let (mut session, node) = (Session::open(None)?, &self.node);
-        let mut watch = crate::service::watch(&mut session, self.timeout);
+        let mut watch = crate::steps::watch(&mut session, self.timeout);
         let now = watch.until(|_| Ok(None))?;
         let database = find(&now.configuration, self.name.as_deref())?;
         check_member(&database, node)?;

@@ -50,7 +50,7 @@ struct Plan {
 impl Remove {
     pub(super) fn run(&self) -> Result<(), Problem> {
         let (mut session, keep) = (Session::open(None)?, &self.keep);
-        let mut watch = crate::service::watch(&mut session, self.timeout);
+        let mut watch = crate::steps::watch(&mut session, self.timeout);
         let now = watch.until(|_| Ok(None))?;
         let database = find(&now.configuration, self.name.as_deref())?;
         let (id, plan) = (&database.resource, self.plan(&mut watch, &now, &database).map_err(unchanged)?);

@@ -11,7 +11,7 @@ const TIMEOUT: u32 = 700;
 
 /// Without a node, the scheduler chooses among the standbys.
 pub fn switch_over(session: &mut Session, id: &str, target: Option<&str>) -> Result<(), Problem> {
-    let mut watch = crate::service::watch(session, TIMEOUT);
+    let mut watch = crate::steps::watch(session, TIMEOUT);
     let now = watch.until(|_| Ok(None))?;
     let database = find(&now.configuration, Some(id))?;
     target.iter().try_for_each(|it| check_member(&database, it))?;

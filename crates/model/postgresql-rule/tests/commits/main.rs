@@ -5,6 +5,8 @@
 //! each step. Every WAL record counts as a commit, and is acknowledged at the earliest moment.
 //! Not modelled: time, WAL retention, promotions by hand, and PostgreSQL's own faults.
 
+#![allow(clippy::unwrap_used)]
+
 mod cluster;
 
 use std::collections::{BTreeSet, VecDeque};
@@ -46,14 +48,14 @@ fn has(fault: Fault, cluster: &Cluster, state: &State) -> bool {
 }
 
 /// The number of states, or the first fault with its state.
-fn explore(world: World, rule: Rule, faults: &[Fault]) -> Result<usize, (Fault, State)> {
+fn explore(world: World, rule: Rule, faults: &[Fault]) -> Result<usize, (Fault, Box<State>)> {
     let cluster = Cluster::new(world, rule);
     let (mut seen, mut queue) = (BTreeSet::new(), VecDeque::from([cluster.first()]));
     while let Some(state) = queue.pop_front() {
         for next in cluster.successors(&state) {
             if seen.insert(next.key()) {
                 if let Some(fault) = faults.iter().find(|it| has(**it, &cluster, &next)) {
-                    return Err((*fault, next));
+                    return Err((*fault, Box::new(next)));
                 }
                 queue.push_back(next);
             }
@@ -66,7 +68,7 @@ fn holds(worlds: &[World]) {
     for world in worlds {
         let outcome =
             explore(*world, Rule::COMPLETE, &[Fault::Lost, Fault::Destroyed, Fault::Stuck, Fault::Twins]);
-        assert!(outcome.is_ok_and(|states| states > 200), "{world:?}: {outcome:#?}");
+        assert!(outcome.as_ref().is_ok_and(|states| *states > 200), "{world:?}: {outcome:#?}");
     }
 }
 
