@@ -54,6 +54,9 @@ pub struct HostChecks {
     /// The results of the requests in `done` with the action `service`, and of validations.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub trials: Vec<CheckTrial>,
+    /// The scripts of alerts and rolls. Absent before 0.6.0.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub scripts: Vec<ComparedItem>,
 }
 
 /// One run of a service check or of an agent's validation, on request.
@@ -115,6 +118,12 @@ pub struct ResourceChecks {
     /// What has to be as on the active node.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub items: Vec<ComparedItem>,
+    /// The files and directories that a search has found. Absent before 0.6.0.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<ComparedItem>,
+    /// Its configuration files have changed since it last started here.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub files_changed: bool,
     /// The name and version of each package of its programs, as the last `systole verify` has found them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub packages: Vec<(String, String)>,

@@ -103,4 +103,17 @@ pub struct UnitDetails {
     pub stop_risk: Option<String>,
     /// Its data directories on local disks.
     pub local_data: Vec<String>,
+    /// The services and mounts that it pulls in, and that could move with it. This and the following exist from 0.6.0 on.
+    pub pulled_in: Vec<String>,
+    /// The services that pull it in.
+    pub needed_by: Vec<String>,
+    /// The units that it starts after.
+    pub after: Vec<String>,
+    /// The units whose stop also stops it.
+    pub stops_with: Vec<String>,
+    /// The unit that a timer or path unit starts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub job: Option<String>,
+    /// A timer that makes up for runs which it has missed.
+    pub persistent: bool,
 }

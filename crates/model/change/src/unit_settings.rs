@@ -10,6 +10,10 @@ use crate::Configuration;
 
 pub const GUARD: &str = "unit-guard";
 pub const CHECK: &str = "service-check";
+pub const JOB_WAIT: &str = "timer-job-wait";
+pub const PART_OF: &str = "service-part-of";
+pub const FILES: &str = "service-files";
+pub const EXCLUDED_FILES: &str = "service-files-excluded";
 const UPGRADE_WAIT: &str = "package-upgrade-wait";
 
 /// The monitor interval for a unit with a check. Its attempts and the grace period add 14 s until a hung server is killed.
@@ -27,6 +31,8 @@ pub struct UnitSettings {
     pub times: CheckTimes,
     /// How long recovery waits for a package upgrade.
     pub upgrade_wait: Duration,
+    /// How long the stop of a timer waits for its job. `None`: the job is left alone.
+    pub job_wait: Option<Duration>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +55,16 @@ fn duration(name: &str, value: Option<String>, least: u64) -> Duration {
 /// [`UnitSettings::upgrade_wait`] without the meta attribute.
 pub fn default_upgrade_wait() -> Duration {
     duration(UPGRADE_WAIT, None, 0)
+}
+
+/// The paths in the value of [`FILES`] or [`EXCLUDED_FILES`].
+pub fn paths(list: &str) -> Vec<String> {
+    list.split_whitespace().map(|it| it.replace("%20", " ").replace("%25", "%")).collect()
+}
+
+/// The opposite of [`paths`].
+pub fn path_list(paths: &[String]) -> String {
+    Vec::from_iter(paths.iter().map(|it| it.replace('%', "%25").replace(' ', "%20"))).join(" ")
 }
 
 impl CheckTimes {
@@ -98,6 +114,7 @@ impl UnitSettings {
             guard: meta(GUARD).and_then(|it| parse_boolean(&it)),
             check: check.filter(|it| !it.is_empty()),
             upgrade_wait: duration(UPGRADE_WAIT, meta(UPGRADE_WAIT), 0),
+            job_wait: meta(JOB_WAIT).and_then(|it| parse_interval(&it)).map(Duration::from_millis),
             times: CheckTimes::read(meta),
             unit: agent.kind,
         })

@@ -73,6 +73,9 @@ pub async fn issues(id: &str, call: &Call) -> Vec<HostIssue> {
                 .await;
         found.extend(judge(id, it, call, &ended));
     }
+    if call.tests.is_empty() && call.has_config {
+        found.push(note(SKIPPED_TEST, "", view::health::files::NO_TEST.to_owned(), ""));
+    }
     found.into_iter().map(|it| allow_for_storage(it, call)).collect()
 }
 
@@ -165,7 +168,9 @@ fn judge(id: &str, test: &Test, call: &Call, ended: &Ended) -> Option<HostIssue>
 /// The first lines of its output, with warnings only if it has nothing else.
 fn errors(ended: &Ended) -> String {
     let text = String::from_utf8_lossy(if ended.stderr.is_empty() { &ended.stdout } else { &ended.stderr });
-    let is_minor = |line: &&str| ["warn", "notice"].iter().any(|it| line.to_lowercase().contains(it));
+    // Caddy and Squid report their progress before the error
+    const MINOR: [&str; 5] = ["warn", "notice", r#""level":"info""#, "| startup:", "| processing"];
+    let is_minor = |line: &&str| MINOR.iter().any(|it| line.to_lowercase().contains(it));
     let (minor, major): (Vec<_>, Vec<_>) =
         text.lines().map(str::trim).filter(|it| !it.is_empty()).partition(is_minor);
     let lines = if major.is_empty() { minor } else { major };

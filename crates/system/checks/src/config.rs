@@ -97,7 +97,7 @@ fn is_comment(before: &str, rest: &str) -> bool {
     rest.starts_with("# ") || rest.starts_with("// ") || rest.starts_with('#') && has_value()
 }
 
-fn mentions(line: &str, word: &str) -> bool {
+pub(crate) fn mentions(line: &str, word: &str) -> bool {
     line.match_indices(word).any(|(at, _)| {
         !line[..at].ends_with(char::is_alphanumeric)
             && !line[at + word.len()..].starts_with(char::is_alphanumeric)

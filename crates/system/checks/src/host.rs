@@ -32,11 +32,14 @@ pub(crate) struct Host {
     provided: BTreeSet<String>,
     network: Option<Network>,
     pub filter: Filter,
+    /// The names of this node and of all nodes, without their domains.
+    pub node: String,
+    pub nodes: Vec<String>,
     pub units: std::collections::BTreeMap<String, crate::unit_resources::Settings>,
 }
 
 /// Where a path leads.
-enum Place {
+pub(crate) enum Place {
     Here(PathBuf, Metadata),
     Missing,
     /// Into the cluster's storage. It is never touched: an open file would keep it from being unmounted.
@@ -68,6 +71,8 @@ impl Host {
             units: wanted.units.clone(),
             storage: wanted.storage.clone(),
             provided: wanted.provided.clone(),
+            node: input.node.split('.').next().unwrap_or_default().to_owned(),
+            nodes: names.clone().collect(),
             filter: Filter { host_words: names.chain(addresses).collect() },
             network,
         }
@@ -110,7 +115,7 @@ impl Host {
     }
 
     /// Follows links by hand, so as to stop before the cluster's storage.
-    fn find(&self, path: &Path) -> Place {
+    pub fn find(&self, path: &Path) -> Place {
         let parts = |path: &Path| VecDeque::from_iter(path.iter().map(OsString::from));
         let (mut rest, mut reached, mut links) = (parts(path), PathBuf::new(), 0);
         while let Some(part) = rest.pop_front() {

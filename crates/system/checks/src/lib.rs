@@ -6,12 +6,14 @@
 mod access;
 pub mod active;
 mod config;
+pub mod files;
 mod host;
 mod joining;
 mod needs;
 mod network;
 mod ports;
 pub mod sandbox;
+mod searches;
 pub mod table;
 mod unit_resources;
 mod units;
@@ -24,6 +26,7 @@ use std::time::Duration;
 
 use api::{ComparedItem, HostIssue, Impact};
 use serde::{Deserialize, Serialize};
+use view::health::hosts::{PULLED_IN, SKIPPED_TEST, STOP_RISK, note};
 
 use host::Host;
 pub use joining::exclusive_units;
@@ -37,7 +40,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(10);
 const PORTS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Begins each [`Checked::fingerprint`]. Raise it when a release computes another one for the same host: they are stored.
-pub const FINGERPRINT_VERSION: &str = "2:";
+pub const FINGERPRINT_VERSION: &str = "3:";
 
 /// What to check.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -59,6 +62,8 @@ pub struct Input {
     pub hanging: BTreeSet<String>,
     /// Prepare the calls of agents. The CIB must then have its status.
     pub with_calls: bool,
+    /// By resource: the data directories that the hosts have seen in use.
+    pub data: BTreeMap<String, BTreeSet<PathBuf>>,
 }
 
 /// What was found.
@@ -70,6 +75,8 @@ pub struct Output {
     pub resources: Vec<Checked>,
     /// The programs of the configured alerts.
     pub alerts: Vec<String>,
+    /// The scripts of alerts and rolls, with their digests.
+    pub scripts: Vec<(ComparedItem, Vec<String>)>,
     /// For [`Input::hanging`].
     pub hanging: BTreeSet<String>,
 }
@@ -83,8 +90,14 @@ pub struct Checked {
     pub issues: Vec<HostIssue>,
     /// Each with no digest or three. Their `versions` are empty.
     pub items: Vec<(ComparedItem, Vec<String>)>,
+    /// The same for the files that the search has found.
+    pub files: Vec<(ComparedItem, Vec<String>)>,
+    /// The digest of its configuration files, and their last change in epoch milliseconds. It must not leave the host.
+    pub configuration: Option<(String, i64)>,
     /// Changes with anything that was looked at. It has no key, so it must not leave the host.
     pub fingerprint: String,
+    /// The search for its files has timed out, so another fingerprint does not show a change.
+    pub is_partial: bool,
     pub call: Option<Call>,
 }
 
@@ -145,12 +158,34 @@ pub async fn run(input: Input) -> Result<Output, String> {
         (more, hanging) = check_each(&host, added.cloned().collect(), &input.hanging, deadline).await;
         results.extend(more);
     }
-    let listeners = listeners(&host, &wanted.resources, &results).await;
+    let mut seeds = Vec::from_iter(wanted.resources.iter().map(|it| (it.id.clone(), it.seeds.clone())));
+    // no resource has an empty id
+    seeds.push((String::new(), files::script_seeds(&wanted)));
+    let (listeners, (mut searched, stuck)) = tokio::join!(
+        listeners(&host, &wanted.resources, &results),
+        searches::run(&host, seeds, &input.hanging)
+    );
+    hanging.extend(stuck);
+    let scripts = searched.remove("").unwrap_or_default().items;
     let unused = table.origins().filter(|it| !wanted.used_rows.contains(*it));
-    let notes = unused.map(|it| format!("{it} is not used: no resource has that agent and those parameters, or a later row replaces it")).collect();
+    let notes = unused.map(|it| {
+        format!(
+            "{it} is not used: no resource has that agent and those parameters, or a later row replaces it"
+        )
+    });
+    let notes = notes.chain(searches::boot_note().filter(|_| !wanted.units.is_empty())).collect();
     issues.extend(wanted.alerts.iter().flat_map(|need| results[need].issues.clone()));
     let key = ring::hmac::Key::new(ring::hmac::HMAC_SHA256, input.key.as_bytes());
+    let signed = |items: Vec<(ComparedItem, Vec<Vec<u8>>)>| {
+        Vec::from_iter(items.into_iter().map(|(item, digests)| {
+            // the subject is included, so that two files cannot be compared with each other
+            let sign = |digest: &Vec<u8>| ring::hmac::sign(&key, &[item.subject.as_bytes(), digest].concat());
+            let digests = digests.iter().map(|it| hex::encode(&sign(it).as_ref()[..12])).collect();
+            (item, digests)
+        }))
+    };
     let checked = wanted.resources.into_iter().map(|it| {
+        let files = searched.remove(&it.id).unwrap_or_default();
         let mut found = Found::default();
         // of two items for one file, that of the later row stays
         it.needs.iter().rev().for_each(|need| found.add(results[need].clone()));
@@ -161,26 +196,27 @@ pub async fn run(input: Input) -> Result<Output, String> {
             .items
             .sort_by(|one, other| (&one.0.kind, &one.0.subject).cmp(&(&other.0.kind, &other.0.subject)));
         found.items.dedup_by(|one, other| one.0 == other.0);
+        found.items.retain(|item| !files::policy::is_covered(item.0.subject.as_ref(), &it.seeds.excluded));
         // these change when the service starts or stops, which repairs nothing
-        let risks =
-            Vec::from_iter(found.issues.extract_if(.., |it| it.kind == view::health::hosts::STOP_RISK));
-        let digest = hex::encode(config::digest(format!("{}{found:?}", it.definition).as_bytes()));
+        let is_passing = |it: &mut HostIssue| [STOP_RISK, PULLED_IN, "local-data"].contains(&&*it.kind);
+        let risks = Vec::from_iter(found.issues.extract_if(.., is_passing));
+        let state = format!("{}{found:?}{}{}", it.definition, files.digest, files.directories);
+        let fingerprint = format!("{FINGERPRINT_VERSION}{}", hex::encode(config::digest(state.as_bytes())));
         found.issues.extend(risks);
-        let fingerprint = format!("{FINGERPRINT_VERSION}{digest}");
-        let items = found.items.into_iter().map(|(item, digests)| {
-            // the subject is included, so that two files cannot be compared with each other
-            let sign = |digest: &Vec<u8>| ring::hmac::sign(&key, &[item.subject.as_bytes(), digest].concat());
-            let digests = digests.iter().map(|it| hex::encode(&sign(it).as_ref()[..12])).collect();
-            (item, digests)
-        });
+        let is_partial = files.untested.contains(view::health::files::TIMED_OUT);
+        found.issues.extend(files.untested.into_iter().map(|text| note(SKIPPED_TEST, "", text, "")));
         Checked {
             id: it.id,
             unit: it.unit,
             definition: it.definition,
             issues: found.issues,
-            items: items.collect(),
+            items: signed(found.items),
+            configuration: (!files.digest.is_empty()).then_some((files.digest, files.changed_ms)),
+            files: signed(files.items),
             fingerprint,
+            is_partial,
             call: it.call.map(|call| Call {
+                has_config: files.has_config,
                 programs: found.programs,
                 library_path: found.context.and_then(|it| it.library_path),
                 ..call
@@ -193,6 +229,7 @@ pub async fn run(input: Input) -> Result<Output, String> {
         listeners,
         resources: checked.collect(),
         alerts: wanted.alerts.into_iter().map(|it| it.subject).collect(),
+        scripts: signed(scripts),
         hanging,
     })
 }

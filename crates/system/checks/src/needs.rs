@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use change::service_check::{Check, SCRIPTS};
+use change::unit_settings::{self, CHECK, EXCLUDED_FILES, FILES};
 use cib::Cib;
 use cib::iso8601::Zone;
 use scheduler::model::{Model, NodeId, PlanOptions, ResourceId};
@@ -11,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use view::health::subjects::{self, Subjects};
 
 use crate::active::Test;
+use crate::files::Seeds;
 use crate::table::{Kind, Table};
 use crate::{Input, unit_resources};
 
@@ -52,6 +55,9 @@ pub struct Call {
     pub programs: BTreeSet<PathBuf>,
     /// The `LD_LIBRARY_PATH` of its unit; `None` if the programs' environment is unknown.
     pub library_path: Option<String>,
+    /// Configuration files were found for it.
+    #[serde(default)]
+    pub has_config: bool,
     /// The cluster's addresses.
     pub floating: BTreeSet<String>,
 }
@@ -65,6 +71,11 @@ pub(crate) struct Resource {
     pub runs_everywhere: bool,
     pub call: Option<Call>,
     pub tests: Vec<Test>,
+    pub seeds: Seeds,
+    /// The keys of `accepted-findings`.
+    pub accepted: BTreeSet<String>,
+    /// It may run on this node. Known only with the calls.
+    pub is_allowed: bool,
 }
 
 #[derive(Default)]
@@ -97,6 +108,10 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
         let kind = model.resources[subject.checked]
             .agent()
             .map(|it| it.kind.trim_end_matches(".service").to_owned());
+        if let Some(directory) = kind.as_deref().and_then(platform::unit::mount_point) {
+            providers.insert(index);
+            wanted.storage.insert(directory);
+        }
         values.extend(name_parts(&kind.unwrap_or_default()));
         let directory = values.get("config").and_then(|it| Some(it.rsplit_once('/')?.0.to_owned()));
         values.extend(directory.map(|it| ("@config".to_owned(), it)));
@@ -139,6 +154,13 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
         let top = &model.resources[model.top_of(id)];
         wanted.resources.push(Resource {
             id: subject.id.clone(),
+            seeds: Seeds {
+                unit: unit.as_ref().map(|it| it.0.clone()),
+                data: input.data.get(&subject.id).cloned().unwrap_or_default(),
+                ..seeds(&model, subject.checked)
+            },
+            accepted: subjects::accepted(&model, id).map(str::to_owned).collect(),
+            is_allowed: false,
             unit: unit.map(|it| it.0),
             runs_everywhere: top.is_clone() && !top.promotable && !top.unique,
             definition: subjects::definition(&mut model, subject.checked),
@@ -146,6 +168,9 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
             call: None,
             tests,
         });
+    }
+    if cib.configuration.constraints.iter().any(|it| matches!(it, cib::config::Constraint::Colocation(_))) {
+        wanted.units.values_mut().for_each(|it| it.top = None);
     }
     if !is_remote {
         wanted.alerts =
@@ -162,6 +187,7 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
             all.iter().enumerate().filter(|(index, _)| subjects.hosts(*index).contains(&node))
         {
             let call = call(&mut model, subject.checked, node);
+            wanted.resources[index].is_allowed = true;
             wanted.resources[index].call = call.map(|it| Call {
                 probe: !active[index],
                 lacks_storage: without_storage.contains(&index),
@@ -174,6 +200,17 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
         }
     }
     wanted
+}
+
+/// The paths that the resource's meta attributes name.
+fn seeds(model: &Model<'_>, id: ResourceId) -> Seeds {
+    let meta = |name: &str| model.resources[id].meta.get(name);
+    let [mut added, excluded] =
+        [FILES, EXCLUDED_FILES].map(|it| meta(it).map(|it| unit_settings::paths(it)).unwrap_or_default());
+    if let Some(Ok(Check::Script(name))) = meta(CHECK).map(|it| it.parse()) {
+        added.push(format!("{SCRIPTS}/{name}"));
+    }
+    Seeds { added, excluded, ..Seeds::default() }
 }
 
 /// The table's parameters for a type such as `postgresql@15-main`.

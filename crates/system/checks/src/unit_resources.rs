@@ -22,6 +22,8 @@ const OPERATIONS: [&str; 2] = ["start", "stop"];
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
     id: String,
+    /// Its group, or itself. `None` if a colocation may keep it with other resources.
+    pub top: Option<String>,
     is_cloned: bool,
     has_check: bool,
     check_port: Option<u16>,
@@ -47,7 +49,11 @@ pub(crate) fn settings(model: &mut Model<'_>, id: ResourceId) -> Option<(String,
     let (it, is_cloned) = (&model.resources[id], model.resources[model.top_of(id)].is_clone());
     let check = it.meta.get(change::unit_settings::CHECK);
     let (has_check, check_port) = (check.is_some(), check.and_then(|it| it.parse::<Check>().ok()?.port()));
-    Some((unit, Settings { id: it.configured_id.to_string(), is_cloned, has_check, check_port, timeouts }))
+    let top = Some(model.resources[model.top_of(id)].id.to_string());
+    Some((
+        unit,
+        Settings { id: it.configured_id.to_string(), top, is_cloned, has_check, check_port, timeouts },
+    ))
 }
 
 pub(crate) fn issues(host: &Host, kind: &str, unit: &Unit) -> io::Result<Vec<HostIssue>> {
@@ -87,8 +93,36 @@ pub(crate) fn issues(host: &Host, kind: &str, unit: &Unit) -> io::Result<Vec<Hos
             format!("disable and stop it; or {add_again}"),
         ));
     }
+    found.extend(pulled_in(host, settings, unit)?);
     let data = unit.local_data(&|path| host.is_on_storage(path));
     found.extend(data.iter().map(|it| view::health::hosts::local_data(kind, &it.to_string_lossy())));
+    Ok(found)
+}
+
+/// The units that start with this one, but are not in its group.
+fn pulled_in(host: &Host, settings: &Settings, unit: &Unit) -> io::Result<Vec<HostIssue>> {
+    let is_beside = |other: &Settings| other.top == settings.top;
+    let (name, mut found) = (unit.name().trim_end_matches(".service"), Vec::new());
+    for other in unit.pulled_in(&|it| host.units.get(it).is_some_and(is_beside))? {
+        let mut issue = view::health::hosts::pulled_in(name, other.name().trim_end_matches(".service"));
+        match host.units.get(other.name()) {
+            Some(it) if it.is_cloned || is_beside(it) => continue,
+            Some(it) => {
+                issue.text = format!(
+                    "{name} pulls in {}, but that is not in its group, and may run on another node",
+                    it.id
+                );
+                issue.fix = format!("run 'systole service remove {}'; then {}", it.id, issue.fix);
+            }
+            None if platform::unit::mount_point(other.name()).is_some_and(|it| host.is_on_storage(&it)) => {
+                continue;
+            }
+            // the helpers of a package are usually meant to run on each host
+            None if other.is_packaged() => issue.impact = Impact::Elsewhere,
+            None => {}
+        }
+        found.push(issue);
+    }
     Ok(found)
 }
 

@@ -78,6 +78,11 @@ impl Paths {
         self.runtime.join("daemon.pid")
     }
 
+    /// The receivers of notifications that the host service could not reach.
+    pub fn notification_issues(&self) -> PathBuf {
+        self.runtime.join("notification-issues-1.json")
+    }
+
     /// A copy of it where releases before 0.4.0 have it. It is missing or old if that disk does not work.
     pub fn stored_pid_file(&self) -> PathBuf {
         self.state.join("daemon.pid")

@@ -10,7 +10,7 @@ use super::cluster::{Cluster, Kind, Resource, pairs};
 
 /// Options that no seed sets, with the reason. Those that the cluster writes itself are exempt too.
 const EXEMPT: [(&[&str], &str); 9] = [
-    (&["agent-values", "accepted-findings"], "only commands read them"),
+    (&["agent-values", "accepted-findings", "service-part-of"], "only commands read them"),
     (
         &[
             "unit-guard",
@@ -19,8 +19,11 @@ const EXEMPT: [(&[&str], &str); 9] = [
             "service-check-wait",
             "service-check-grace",
             "package-upgrade-wait",
+            "timer-job-wait",
+            "service-files",
+            "service-files-excluded",
         ],
-        "the daemon reads them, not the node; machines::unit-guard, service-check and package-upgrade have them",
+        "the daemon reads them, not the node; the system tests of units and services have them",
     ),
     (&["fencing-tie-breaker"], "it only delays the fencing of two nodes; tests/rehearsal.rs has it"),
     (&["interlock"], "warn gives up the guarantee that the seeds check"),

@@ -58,6 +58,7 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (47, &[Warning], "A unit's guard is lifted, cannot be installed, or has outlived its resource."),
     (48, &[Warning], "A service check cannot run."),
     (49, &[Note], "A stop of a systemd unit that times out can get its node fenced."),
+    (50, &[Note, Warning], "A systemd unit pulls in a unit or mount that is not in its group."),
     (51, &[Warning], "A host lacks something that a resource needs."),
     (52, &[Warning], "A host differs from the active node of a resource."),
     (53, &[Warning], "Something else starts a resource at boot."),
@@ -68,6 +69,7 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
         "A host is silent or about to be fenced, or has a dead link, a wrong clock or a daemon that keeps restarting.",
     ),
     (56, &[Warning], "An alert agent is missing, or has failed."),
+    (57, &[Warning], "A message of `systole notify` could not be delivered."),
     (58, &[Note], "A service check runs so seldom that a hang is noticed late."),
     (
         59,

@@ -10,6 +10,8 @@ use crate::why::{Cause, ClusterWait, Complaint, Manager, NodeTrouble, Remedy, Ri
 /// So many remedies that change a constraint are tried on a copy.
 const TRIALS: usize = 20;
 
+const PULLED_IN: &str = "that unit does not move with the service";
+
 const TWO_COPIES: &str = "two copies or primaries can damage the data";
 
 pub(super) fn findings(cluster: Cluster<'_>) -> Vec<Finding> {
@@ -45,6 +47,7 @@ pub(super) fn findings(cluster: Cluster<'_>) -> Vec<Finding> {
         database.and_then(|database| database.member(&it.node)).is_some_and(|it| it.has_refused)
     };
     found.extend(health.fail_counts.iter().filter(|it| !is_refusal(it)).map(failures));
+    found.extend(health.hosts.iter().flat_map(|it| &it.services).flat_map(helpers));
     found.extend(health.facts.complaints.iter().map(complaint));
     found.extend(health.other_waits().map(|it| wait(it, cluster.now.now.timestamp())));
     found
@@ -97,6 +100,8 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
         ("boot", _) => (53, "it runs twice after the next boot"),
         ("control" | "socket", _) => (43, "the cluster cannot reliably start, monitor or stop it"),
         ("local-data", _) => (44, "after a move, clients get old data or none"),
+        (health::hosts::PULLED_IN, _) => (50, PULLED_IN),
+        ("notification", _) => (57, "nobody is told of an outage"),
         ("unit-timeout", _) => (33, "a slow start fails, and a slow stop gets the node fenced"),
         ("slow-monitor", _) => (33, "one timeout restarts the service"),
         ("failed-start" | "failed-promote" | "failed-migration", _) => {
@@ -124,6 +129,15 @@ fn stop_risk(row: &health::hosts::Row) -> Option<Finding> {
     let why = "such a stop fails, because the service may still be running";
     let found = Finding::new(49, Severity::Note, issue.text, why, Remedy::Steps(issue.fix));
     Some(Finding { resources: vec![row.id.clone()], ..found })
+}
+
+fn helpers(row: &health::hosts::Row) -> Vec<Finding> {
+    let all = std::collections::BTreeSet::from_iter(row.nodes.values().flat_map(|it| &it.helpers));
+    let finding = |it: &api::HostIssue| Finding {
+        resources: vec![row.id.clone()],
+        ..Finding::new(50, Severity::Note, it.text.clone(), PULLED_IN, Remedy::Steps(it.fix.clone()))
+    };
+    all.into_iter().map(finding).collect()
 }
 
 fn wait(it: &ClusterWait, now: i64) -> Finding {

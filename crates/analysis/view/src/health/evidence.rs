@@ -136,7 +136,7 @@ impl Evidence {
                 let counts = match &*issue.kind {
                     // each of its nodes reports it
                     "second-copy" => !std::mem::replace(&mut has_copy, true),
-                    "control" | "local-data" | "socket" | "unit-timeout" => {
+                    "control" | "local-data" | super::hosts::PULLED_IN | "socket" | "unit-timeout" => {
                         is_enabled && is_in_service(run, node) && about_unit.insert(&issue.text)
                     }
                     // the fail count is a finding already

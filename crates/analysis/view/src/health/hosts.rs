@@ -6,9 +6,9 @@ use api::{HostIssue, Impact, ResourceChecks};
 use scheduler::model::{Id, NodeId};
 use serde::Serialize;
 
-use super::differences;
 use super::service::serves_on;
 use super::subjects::{self, Subjects};
+use super::{differences, files};
 use crate::why::run::Run;
 
 /// The issue of a host whose report is missing or out of date.
@@ -60,13 +60,29 @@ pub struct Cell {
     /// Epoch seconds.
     pub last_ran: Option<i64>,
     pub verified: Option<i64>,
-    /// The service has never run there under the cluster, so passing checks prove little. It does not affect the state.
+    /// The service has never run there under the cluster, or not with its present files, so passing checks prove little. It does not affect the state.
     pub untried: bool,
+    /// It is untried because its files have changed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub files_changed: bool,
     /// Information that is not a problem, such as another package version.
     pub notes: Vec<String>,
     /// For `doctor`. Its text is among the notes.
     #[serde(skip)]
     pub stop_risk: Option<HostIssue>,
+    /// The same for the units of a package that it pulls in.
+    #[serde(skip)]
+    pub helpers: Vec<HostIssue>,
+    /// The issues that only the search for files has found.
+    #[serde(skip)]
+    searched: Vec<HostIssue>,
+}
+
+impl Cell {
+    /// The issues that can speak against a drain or roll.
+    pub fn decisive(&self) -> impl Iterator<Item = &HostIssue> {
+        self.issues.iter().filter(|it| !self.searched.contains(it))
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -130,6 +146,18 @@ pub fn local_data(unit: &str, directory: &str) -> HostIssue {
     let text = format!("{unit} keeps data in {directory} on a local disk, which will not move with it");
     let fix = "share or replicate it, as the guides for DRBD, PostgreSQL and Galera show (docs/guides/service.md, \"Local data\")";
     HostIssue::new("local-data", directory, Impact::Risk, text, fix)
+}
+
+pub const PULLED_IN: &str = "pulled-in";
+
+/// The issue for a unit that a service starts, and that is not a resource. Both names lack `.service`.
+pub fn pulled_in(unit: &str, other: &str) -> HostIssue {
+    let text = format!(
+        "{unit} pulls in {other}, which the cluster does not manage, so it can be active on several hosts"
+    );
+    let fix =
+        format!("include it with 'systole service add {} {}'", api::shell_word(unit), api::shell_word(other));
+    HostIssue::new(PULLED_IN, other, Impact::Risk, text, fix)
 }
 
 /// The kind of note for a unit whose stop can end in a fencing.
@@ -201,6 +229,10 @@ impl Table {
                 let stop_risk = issues.extract_if(.., |it| it.kind == STOP_RISK).next();
                 let stop_risk =
                     stop_risk.filter(|it| (active.is_empty() || active.contains(&node)) && !accepts(it));
+                let is_helper = |it: &mut HostIssue| it.kind == PULLED_IN && it.impact == Impact::Elsewhere;
+                let mut helpers = Vec::from_iter(issues.extract_if(.., is_helper));
+                helpers.retain(|it| !accepts(it));
+                let mut searched = Vec::new();
                 notes.extend(
                     issues
                         .extract_if(.., |it| it.kind == SKIPPED_TEST)
@@ -211,6 +243,9 @@ impl Table {
                     own.as_ref().ok().zip(reference).filter(|_| !serving.contains(&node))
                 {
                     issues.extend(differences::of_items(&own.items, &other.items, name, accepts));
+                    searched = files::differences(own, other, &subject.id, name);
+                    searched.retain(|it| issues.iter().all(|known| known.subject != it.subject));
+                    issues.extend(searched.iter().cloned());
                     notes.extend(differences::of_packages(own, other, name));
                     if let Some((own, other)) = host(node).zip(serving.first().and_then(|it| host(*it))) {
                         differences::of_ports(&subject.id, own, other, &mut issues, &mut notes);
@@ -232,7 +267,10 @@ impl Table {
                             && !(active.contains(&node) && it.impact == Impact::Elsewhere)
                     }
                 });
-                let (accepted, issues): (Vec<_>, Vec<_>) = issues.into_iter().partition(accepts);
+                let (accepted, issues): (Vec<_>, Vec<_>) = issues.into_iter().partition(|it| {
+                    let has_key = |key: &str| subjects::accepts(model, subject.instances[0], key);
+                    accepts(it) || searched.contains(it) && files::is_accepted(it.subject.as_ref(), has_key)
+                });
                 let state = match issues.iter().map(|it| it.impact).max() {
                     _ if !model.nodes[node].online => CellState::Offline,
                     None if active.contains(&node) => CellState::Active,
@@ -241,14 +279,27 @@ impl Table {
                     Some(Impact::Risk | Impact::Doubt) => CellState::Warning,
                     Some(Impact::Failed | Impact::Outage) => CellState::Failed,
                 };
-                let untried = own.as_ref().is_ok_and(|it| it.last_ran.is_none())
+                let files_changed = own.as_ref().is_ok_and(|it| it.files_changed) && !active.contains(&node);
+                let untried = (files_changed || own.as_ref().is_ok_and(|it| it.last_ran.is_none()))
                     && !active.contains(&node)
                     && !model.resources[subject.checked].is_fence_device
                     && !model.resources[subject.checked].internal;
                 let (last_ran, verified) = own.map(|it| (it.last_ran, it.verified)).unwrap_or_default();
                 (
                     name.to_owned(),
-                    Cell { state, issues, accepted, last_ran, verified, untried, notes, stop_risk },
+                    Cell {
+                        state,
+                        issues,
+                        accepted,
+                        last_ran,
+                        verified,
+                        untried,
+                        files_changed,
+                        notes,
+                        stop_risk,
+                        helpers,
+                        searched,
+                    },
                 )
             };
             // a resource that is banned from a node may still start there at boot, or have failed there
@@ -281,7 +332,13 @@ impl Table {
         let nodes = shown.map(|node| {
             let report = host(*node).filter(|_| model.nodes[*node].online);
             let issues = report.map(|it| it.issues.clone()).unwrap_or_default();
-            let notes = report.map(|it| it.notes.clone()).unwrap_or_default();
+            let mut notes = report.map(|it| it.notes.clone()).unwrap_or_default();
+            // remote nodes run neither alerts nor rolls
+            let is_member = |it: &NodeId| model.nodes[*it].online && !model.nodes[*it].is_pacemaker_remote();
+            let first = model.node_order.iter().copied().filter(is_member).find_map(host);
+            if let Some((own, first)) = report.zip(first).filter(|_| is_member(node)) {
+                notes.extend(files::of_scripts(own, first));
+            }
             Host { name: model.nodes[*node].name.to_string(), checked: report.map(|it| it.at), issues, notes }
         });
         Table { nodes: nodes.collect(), services }

@@ -11,6 +11,7 @@ mod differences;
 mod evidence;
 mod excess;
 mod failover;
+pub mod files;
 mod findings;
 pub mod hosts;
 pub mod last_copy;

@@ -10,6 +10,7 @@ impl Health {
         let is_own = |name: &&str| {
             let is_part = |it: &Service| {
                 it.id.strip_prefix(*name).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
+                    || it.part_of.as_deref() == Some(*name)
             };
             self.service(name).is_some_and(|it| it.top == top)
                 && self.services.iter().filter(|it| it.top == top).all(is_part)

@@ -16,6 +16,8 @@ pub struct Service {
     pub id: String,
     /// The outermost group, clone or bundle; else its own id.
     pub top: String,
+    /// The service that it was added with.
+    pub(super) part_of: Option<String>,
     pub state: State,
     /// It is up only with a promoted instance.
     pub promotable: bool,
@@ -146,6 +148,7 @@ fn assess(run: &Run<'_>, id: &str, instances: Vec<ResourceId>) -> Service {
     Service {
         id: id.to_owned(),
         top: model.resources[model.root_of(first)].configured_id.to_string(),
+        part_of: model.resources[first].meta.get(change::unit_settings::PART_OF).map(ToString::to_string),
         state,
         promotable: needs_promotion(model, first),
         hosts: hosts.into_iter().map(|node| model.nodes[node].name.to_string()).collect(),

@@ -59,8 +59,12 @@ pub fn definition(model: &mut Model, id: ResourceId) -> String {
 
 /// Whether an administrator has accepted this finding for the resource, or for its group or clone.
 pub fn accepts(model: &Model, id: ResourceId, key: &str) -> bool {
-    let mut lists = ancestry(model, id).filter_map(|it| it.meta.get(ACCEPTED));
-    lists.any(|list| list.split([' ', ',']).any(|it| it == key))
+    accepted(model, id).any(|it| it == key)
+}
+
+/// The keys of those findings.
+pub fn accepted<'m>(model: &'m Model, id: ResourceId) -> impl Iterator<Item = &'m str> {
+    ancestry(model, id).filter_map(|it| it.meta.get(ACCEPTED)).flat_map(|list| list.split([' ', ',']))
 }
 
 fn ancestry<'m>(model: &'m Model, id: ResourceId) -> impl Iterator<Item = &'m Resource> {

@@ -155,10 +155,7 @@ fn of_targets(now: &Snapshot, preview: &Preview, hosts: Hosts<'_>) -> Vec<String
                 !matches!(it.impact, Impact::Elsewhere | Impact::Risk) && now.is_online(node)
             };
             reasons.extend(
-                cell.issues
-                    .iter()
-                    .filter(counts)
-                    .filter_map(|it| hosts.describe(&service.resource, node, it)),
+                cell.decisive().filter(counts).filter_map(|it| hosts.describe(&service.resource, node, it)),
             );
             // only the node that has the storage can test the configuration on it
             if cell.issues.iter().any(|it| it.kind == "test" && it.impact == Impact::Elsewhere) {
@@ -180,7 +177,7 @@ impl Hosts<'_> {
         let rows = self.table.services.iter().filter(|it| !is_disabled(&it.id));
         let issues = rows
             .filter_map(|row| Some((row, row.nodes.get(node)?)))
-            .flat_map(|(row, cell)| cell.issues.iter().map(move |it| (row, it)));
+            .flat_map(|(row, cell)| cell.decisive().map(move |it| (row, it)));
         issues.filter(|it| counts(it.1)).filter_map(|(row, it)| self.describe(&row.id, node, it)).collect()
     }
 

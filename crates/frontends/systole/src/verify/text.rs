@@ -2,6 +2,7 @@
 
 use api::{HostIssue, Impact};
 use commands::colour::{self, Colour};
+use view::health::files::{NO_TEST, TIMED_OUT};
 use view::health::hosts::{Cell, CellState, EXCESS, Table, UNCHECKED};
 use view::plain::plain;
 use view::why::{Manager, Remedy};
@@ -47,7 +48,7 @@ fn drill(table: &Table) -> Option<String> {
     let caution =
         if has_data { "Share the local data first, or clients get the other node's data.\n" } else { "" };
     Some(format!(
-        "\nUntried: the service has never run on that node, and only a start proves that it can. Both of these interrupt it briefly:\n  \
+        "\nUntried: the service has not run on that node with its present files, and only a start proves that it can. Both of these interrupt it briefly:\n  \
          systole roll    # a failover drill\n  systole service move {id} {}    # try one node\n{caution}",
         api::shell_word(&plain(node))
     ))
@@ -61,6 +62,10 @@ fn cell(cell: &Cell, now: i64) -> (String, Option<Colour>) {
         Some(age) => format!("ran {} days ago", age / 86_400),
     };
     match cell.state {
+        CellState::Ready if cell.notes.iter().any(|it| it == TIMED_OUT) => {
+            ("files not compared".to_owned(), Some(Colour::Yellow))
+        }
+        CellState::Ready if cell.files_changed => ("untried (files changed)".to_owned(), None),
         CellState::Ready if cell.untried => ("untried".to_owned(), None),
         CellState::Unknown | CellState::Warning if cell.untried => {
             (format!("{} (untried)", cell.state.name()), Some(Colour::Yellow))
@@ -100,9 +105,13 @@ fn details(table: &Table, manager: Manager) -> String {
                 .then(|| format!("     if it is intended: {}\n", remedy.command(manager)));
             all.push(lines(&title, node, issue) + &accept.unwrap_or_default());
         }
-        all.extend(cell.notes.iter().map(|it| format!("Note: {title}: {}\n", plain(it))));
+        let notes = cell.notes.iter().filter(|it| *it != NO_TEST);
+        all.extend(notes.map(|it| format!("Note: {title}: {}\n", plain(it))));
         all.extend(cell.accepted.iter().map(|it| format!("{title}: {} (accepted)\n", plain(&it.text))));
     }
+    let lacks_test = |it: &Cell| it.notes.iter().any(|it| it == NO_TEST);
+    let untested = table.services.iter().filter(|row| row.nodes.values().any(lacks_test));
+    all.extend(untested.map(|row| format!("Note: {}: {NO_TEST}\n", row.id)));
     if all.is_empty() { String::new() } else { format!("\n{}", all.concat()) }
 }
 

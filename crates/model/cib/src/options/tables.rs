@@ -267,6 +267,12 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         .details("Its processes are then killed. The stop's timeout also limits it."),
     option("package-upgrade-wait", Duration, "5min", "How long recovery waits for a systemd unit that a package upgrade has stopped")
         .details("A crash is recovered at once. 0 turns the wait off."),
+    option("timer-job-wait", Duration, "", "How long the stop of a systemd timer waits for its job, before it stops the job").no_default()
+        .details("Without it, the job is left running. The stop's timeout also limits it."),
+    option("service-part-of", Text, "", "The service that this unit was added with, and is removed with").no_default(),
+    option("service-files", Text, "", "Further configuration files and directories of this service").no_default()
+        .details("A list of paths, which 'systole service files' changes. The cluster's decisions do not depend on it."),
+    option("service-files-excluded", Text, "", "Files and directories that are neither compared nor copied").no_default(),
     option("accepted-findings", Text, "", "Findings that are intended for this resource").no_default()
         .details("A list of the keys that 'systole verify' and 'systole doctor' show. The cluster's decisions do not depend on it."),
     option(

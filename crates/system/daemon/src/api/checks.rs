@@ -28,7 +28,12 @@ pub(super) async fn list(caller: &Caller) -> Checks {
 
 fn host(Listed { node, text, versions, clock_offset }: Listed) -> Option<HostChecks> {
     let mut report = HostChecks { node: node.to_string(), ..serde_json::from_str(&text).ok()? };
-    for item in report.resources.iter_mut().flat_map(|it| &mut it.items) {
+    let of_resources = report.resources.iter_mut().flat_map(|it| it.items.iter_mut().chain(&mut it.files));
+    for item in of_resources.chain(&mut report.scripts) {
+        // a host that has just joined repeats its checks with the common key, and 'verify' has to wait for that
+        if versions.is_empty() && !item.versions.is_empty() {
+            report.done.clear();
+        }
         item.versions = item.versions.iter().filter_map(|at| versions.get(*at as usize).copied()).collect();
     }
     if clock_offset.unsigned_abs() > CLOCK_TOLERANCE {

@@ -4,12 +4,14 @@ mod calls;
 mod child;
 mod directories;
 pub(crate) mod fence_devices;
+mod notifications;
 mod record;
 pub(crate) mod strays;
 mod validation;
 mod vitals;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -222,6 +224,22 @@ impl Checker {
         cib::digest::md5(&(resources.unwrap_or_default() + &alerts.unwrap_or_default()))
     }
 
+    /// A host sees only the open files of its own services.
+    async fn data_in_use(&self) -> BTreeMap<String, BTreeSet<PathBuf>> {
+        let mut found: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        let list = timeout(PATIENCE, ask(&self.context, Request::Checks(CheckRequest::List))).await;
+        let Ok(Some(Reply::Checks(CheckReply::Reports(all)))) = list else { return found };
+        let with_data = all.iter().filter(|it| it.text.contains(r#""kind":"data""#));
+        for resource in with_data
+            .filter_map(|it| serde_json::from_str::<HostChecks>(&it.text).ok())
+            .flat_map(|it| it.resources)
+        {
+            let data = resource.files.into_iter().filter(|it| it.kind == view::health::files::DATA);
+            found.entry(resource.id).or_default().extend(data.map(|it| PathBuf::from(it.subject)));
+        }
+        found
+    }
+
     async fn round(&mut self, due: &Due, with_calls: bool) {
         self.configuration = self.watched_sections().await;
         let cib = match with_calls {
@@ -229,12 +247,14 @@ impl Checker {
             false => self.query(Some("configuration")).await.map(|it| format!("<cib>{it}</cib>")),
         };
         self.checked_at = record::now();
+        let data = self.data_in_use().await;
         let input = |cib| checks::Input {
             node: due.node.to_string(),
             cib,
             now: self.checked_at,
             key: self.key.clone(),
             with_calls,
+            data,
             ..Default::default()
         };
         let output = match cib.map(input) {
@@ -334,20 +354,24 @@ impl Checker {
     /// Without `always`, only a report with news is sent.
     async fn send(&mut self, due: &Due, always: bool) {
         let (mut resources, mut digests) = (Vec::new(), Vec::new());
+        let mut numbered = |items: &[(api::ComparedItem, Vec<String>)]| {
+            Vec::from_iter(items.iter().map(|(item, own)| {
+                // positions in `digests`, until the API replaces them
+                let versions =
+                    (digests.len()..).take(own.len()).filter_map(|it| u32::try_from(it).ok()).collect();
+                digests.extend(own.iter().cloned());
+                api::ComparedItem { versions, ..item.clone() }
+            }))
+        };
         for checked in &self.output.resources {
             let mut it = ResourceChecks {
                 id: checked.id.clone(),
                 definition: checked.definition.clone(),
                 issues: checked.issues.clone(),
+                items: numbered(&checked.items),
+                files: numbered(&checked.files),
                 ..Default::default()
             };
-            for (item, own) in &checked.items {
-                // positions in `digests`, until the API replaces them
-                let versions =
-                    (digests.len()..).take(own.len()).filter_map(|it| u32::try_from(it).ok()).collect();
-                it.items.push(api::ComparedItem { versions, ..item.clone() });
-                digests.extend(own.iter().cloned());
-            }
             self.record.with(|past| past.add_to(&mut it));
             resources.push(it);
         }
@@ -367,10 +391,12 @@ impl Checker {
             listeners: self.output.listeners.clone(),
             issues,
             resources,
+            scripts: numbered(&self.output.scripts),
             ..HostChecks::default()
         };
         self.units.add_to(&mut report);
         self.vitals.add_to(&mut report);
+        report.issues.extend(notifications::issues(&self.context.paths).await);
         report.trials.extend(self.validations.iter().cloned());
         let text = serde_json::to_string(&report).unwrap_or_default();
         report.resources.iter_mut().for_each(|it| it.monitors.clear());

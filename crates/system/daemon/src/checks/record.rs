@@ -55,6 +55,13 @@ pub(super) struct Past {
 #[serde(default)]
 struct Resource {
     last_ran: Option<i64>,
+    /// The digest of its configuration files at its last start; empty if they had changed before the checks saw them.
+    started_with: Option<String>,
+    /// The time of a start that the checks have not followed yet, in epoch milliseconds.
+    started_ms: Option<i64>,
+    /// That digest at the last checks.
+    #[serde(skip)]
+    files: Option<String>,
     /// By operation: `start`, `promote` or `migration`.
     failures: BTreeMap<String, Failure>,
     crashes: Vec<i64>,
@@ -158,6 +165,7 @@ impl Resource {
         self.is_up = is_success && run.action != "migrate_to";
         if is_success {
             (self.last_ran, self.verified) = (Some(now), None);
+            self.started_ms = Some(jiff::Timestamp::now().as_millisecond());
             self.failures.remove(operation);
         } else {
             self.failures.insert(
@@ -174,6 +182,25 @@ impl Resource {
             }
         }
         true
+    }
+
+    /// `changed_ms`: when the files with this digest were last changed.
+    fn note_files(&mut self, digest: &String, changed_ms: i64) {
+        if let Some(started) = self.started_ms.take() {
+            let has_read_them = changed_ms <= started || self.files.as_ref() == Some(digest);
+            self.started_with = Some(if has_read_them { digest.clone() } else { String::new() });
+        }
+        // a copy that was adopted, or has run under an earlier release
+        if let Some(ran) = self.last_ran.filter(|_| self.started_with.is_none()) {
+            let has_read_them = self.is_up || changed_ms / 1000 <= ran;
+            self.started_with = Some(if has_read_them { digest.clone() } else { String::new() });
+        }
+        self.files = Some(digest.clone());
+    }
+
+    fn files_changed(&self) -> bool {
+        self.started_ms.is_none()
+            && self.started_with.as_ref().zip(self.files.as_ref()).is_some_and(|(then, now)| then != now)
     }
 
     /// Interval, timeout and longest duration.
@@ -309,6 +336,7 @@ impl Past {
             let new = self.resources.entry(id).or_default();
             if new.last_ran.is_none() && new.failures.is_empty() {
                 (new.last_ran, new.failures, new.crashes) = (old.last_ran, old.failures, old.crashes);
+                (new.started_with, new.started_ms) = (old.started_with, old.started_ms);
             }
             (new.second_copy, new.copies_until) = (old.second_copy, old.copies_until);
         }
@@ -362,12 +390,20 @@ impl Past {
 
     /// Forgets removed resources, and the failures of those whose host or definition has changed since.
     pub fn compare(&mut self, checked: &[checks::Checked]) {
-        let fingerprints = BTreeMap::from_iter(checked.iter().map(|it| (&it.id, &it.fingerprint)));
+        let fingerprints = BTreeMap::from_iter(checked.iter().map(|it| (&it.id, it)));
+        for it in checked {
+            if let Some((known, (digest, changed_ms))) =
+                self.resources.get_mut(&it.id).zip(it.configuration.as_ref())
+            {
+                known.note_files(digest, *changed_ms);
+            }
+        }
         // one that runs may be newer than these checks
         self.resources.retain(|id, it| {
             let Some(present) = fingerprints.get(id) else { return it.is_up };
-            it.failures.retain(|_, it| it.fingerprint.get_or_insert_with(|| (*present).clone()) == *present);
-            it.verified.take_if(|(_, then, _)| then != *present);
+            let Some(present) = (!present.is_partial).then_some(&present.fingerprint) else { return true };
+            it.failures.retain(|_, it| *it.fingerprint.get_or_insert_with(|| present.clone()) == *present);
+            it.verified.take_if(|(_, then, _)| *then != *present);
             true
         });
     }
@@ -385,6 +421,7 @@ impl Past {
         let Some(it) = self.resources.get(&report.id) else { return };
         report.issues.extend(it.issues(&report.id, now()));
         (report.last_ran, report.verified) = (it.last_ran, it.verified.as_ref().map(|it| it.0));
+        report.files_changed = it.files_changed();
         report.packages.clone_from(&it.packages);
         report.monitors = it
             .monitors
@@ -489,6 +526,19 @@ mod tests {
         assert_eq!([Some("r"), None].map(|it| after_cleanup(it, i64::MAX)), ["", "failed-start"]);
         assert_eq!(after_cleanup(Some("other"), i64::MAX), "failed-start restart-loop");
         assert_eq!(after_cleanup(Some("r"), 1000), "failed-start", "the last failure came later");
+    }
+
+    #[test]
+    fn a_start_vouches_only_for_the_files_that_it_has_read() {
+        let changed = |rounds: &[(&str, i64)]| {
+            let mut it = after(&[(0, "start", 0, 0), (1, "stop", 0, 0)]);
+            rounds.iter().for_each(|(digest, changed_ms)| it.note_files(&(*digest).to_owned(), *changed_ms));
+            it.files_changed()
+        };
+        assert!(!changed(&[("a", 0)]));
+        assert!(changed(&[("a", i64::MAX)]), "they were changed before the first checks");
+        assert!(changed(&[("a", 0), ("b", 0)]));
+        assert!(!changed(&[("a", 0), ("b", i64::MAX), ("a", i64::MAX)]), "the change was undone");
     }
 
     #[test]

@@ -45,8 +45,8 @@ const SHARED_FILE_SYSTEMS: [&str; 14] = [
 const MAX_ENTRIES: usize = 2000;
 
 impl Unit {
-    /// Its data directories on local disks: those that it declares, or else those in the usual places that have content.
-    /// Paths for which `moves` is true are not touched.
+    /// Its data directories on local disks: those that it declares, or else those in the usual places that have content; and
+    /// those in which it has a file open for writing. Paths for which `moves` is true are not touched.
     pub fn local_data(&self, moves: &dyn Fn(&Path) -> bool) -> Vec<PathBuf> {
         if !self.name().ends_with(".service") {
             return Vec::new();
@@ -66,8 +66,19 @@ impl Unit {
                 self.possible_data().filter(|it| is_local(it) && is_own(it) && has_content(it, &is_local)),
             );
         }
+        found.extend(self.open_data().into_iter().filter(|it| is_local(it) && has_content(it, &is_local)));
         let is_outermost = |path: &Path| !path.ancestors().skip(1).any(|it| found.contains(it));
         found.iter().filter(|it| is_outermost(it) && is_local(it)).cloned().collect()
+    }
+
+    /// The files that its processes have open for writing. Only `/proc` is read.
+    pub fn written_files(&self) -> BTreeSet<PathBuf> {
+        super::processes::written_files(&self.service().processes().unwrap_or_default())
+    }
+
+    /// The directories of those that are neither logs nor locks.
+    pub fn open_data(&self) -> BTreeSet<PathBuf> {
+        self.written_files().iter().filter_map(|it| data_directory(it)).collect()
     }
 
     pub(super) fn declared_data(&self) -> BTreeSet<PathBuf> {
@@ -90,6 +101,17 @@ impl Unit {
     }
 }
 
+fn data_directory(file: &Path) -> Option<PathBuf> {
+    let is_minor = |name: &str| {
+        let last = name.rsplit(['.', '_', '-']).next().unwrap_or_default();
+        matches!(last, "log" | "logs" | "out" | "err" | "pid" | "lock")
+    };
+    let named = || file.iter().rev().take(2).filter_map(|it| it.to_str());
+    let depth = if is_state(file) { 4 } else { file.iter().count() - 1 };
+    let directory = PathBuf::from_iter(file.iter().take(depth));
+    (directory != file && may_be_data(&directory) && !named().any(is_minor)).then_some(directory)
+}
+
 fn is_state(path: &Path) -> bool {
     STATE.iter().any(|it| path.starts_with(it))
 }
@@ -100,7 +122,8 @@ fn may_be_data(path: &Path) -> bool {
         && !STATE.iter().any(|it| Path::new(it).starts_with(path))
 }
 
-pub(super) fn is_shared(mounts: &str, path: &Path) -> bool {
+/// Whether the path is on a network or cluster file system. `mounts` is the text of `/proc/self/mounts`.
+pub fn is_shared(mounts: &str, path: &Path) -> bool {
     let mounts = mounts.lines().filter_map(|line| {
         let mut fields = line.split(' ').skip(1);
         Some((crate::mounts::unescape(fields.next()?), fields.next()?))
@@ -122,4 +145,25 @@ pub(super) fn has_content(top: &Path, is_local: &dyn Fn(&Path) -> bool) -> bool 
         }
     }
     false
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_open_file_shows_a_data_directory_unless_it_is_a_log_or_lock() {
+        for (file, directory) in [
+            ("/var/lib/ldap/data.mdb", Some("/var/lib/ldap")),
+            ("/var/lib/db/15/main/base/1", Some("/var/lib/db")),
+            ("/srv/shop/orders.sqlite", Some("/srv/shop")),
+            ("/opt/shop/logs/today", None),
+            ("/srv/shop/access_log", None),
+            ("/var/lib/postfix/master.lock", None),
+            ("/var/log/a/b", None),
+            ("/dev/null", None),
+        ] {
+            assert_eq!(data_directory(Path::new(file)), directory.map(PathBuf::from), "{file}");
+        }
+    }
 }

@@ -1,9 +1,10 @@
-//! Asks systemd about a unit, for `service add`, the host checks, `roll` and the console. No unit file is parsed: only systemd
+//! Asks systemd about a unit, for `service add`, the host checks, `roll` and the console. Unit files are no source of settings: only systemd
 //! knows the result of generators, drop-ins, aliases and specifiers. All calls block.
 
 mod control;
 mod data;
 mod processes;
+mod pulled;
 mod starters;
 mod stop;
 #[cfg(test)]
@@ -19,7 +20,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 pub use control::{Fault, MAX_TIMEOUT};
+pub use data::is_shared;
 pub use processes::is_listening;
+pub use pulled::{mount_point, unescape};
 pub use stop::{Location, Service};
 pub use values::Command;
 

@@ -1,9 +1,10 @@
 //! The processes in a unit's control group, and the sockets on which they listen.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader};
-use std::path::Path;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
 
 use crate::process::Identity;
 
@@ -40,6 +41,17 @@ fn collect(directory: &Path, found: &mut Vec<Identity>) -> io::Result<()> {
     read().or_else(|error| {
         if error.kind() == io::ErrorKind::Unsupported || !directory.exists() { Ok(()) } else { Err(error) }
     })
+}
+
+/// Of the first processes. The link of a descriptor has the mode in which it was opened.
+pub(super) fn written_files(processes: &[Identity]) -> BTreeSet<PathBuf> {
+    const MAX_PROCESSES: usize = 32;
+    let descriptors = processes.iter().take(MAX_PROCESSES).flat_map(|it| {
+        fs::read_dir(format!("/proc/{}/fd", it.pid)).into_iter().flatten().flatten().take(MAX_DESCRIPTORS / 4)
+    });
+    let written = descriptors.filter(|it| it.metadata().is_ok_and(|it| it.mode() & 0o200 != 0));
+    let files = written.filter_map(|it| fs::read_link(it.path()).ok());
+    files.filter(|it| it.is_absolute() && !it.to_string_lossy().ends_with(" (deleted)")).collect()
 }
 
 /// Empty if the process is gone.

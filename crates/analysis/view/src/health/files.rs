@@ -1,0 +1,208 @@
+//! Compares the files that the hosts have found for a resource (`docs/guides/service-files.md`).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use api::{ComparedItem, HostChecks, HostIssue, Impact, ResourceChecks};
+
+use super::hosts::missing;
+
+/// The kinds of items. This one says that a search has run; it is `missing` if the search has reached a limit.
+pub const SEARCH: &str = "search";
+/// A directory whose files are all listed.
+pub const TREE: &str = "tree";
+pub const CONFIG: &str = "config";
+pub const CERTIFICATE: &str = "certificate";
+/// A file of a tree whose content is not compared.
+pub const GENERATED: &str = "generated";
+/// Any other path that has to exist.
+pub const FILE: &str = "file";
+/// Its version is that of its owner.
+pub const DIRECTORY: &str = "directory";
+/// A directory in which the running service has a file open for writing.
+pub const DATA: &str = "data";
+/// Who may read a private key.
+pub const OWNER: &str = "owner";
+/// It is listed only if the unit's user cannot read the file.
+pub const READABLE: &str = "readable";
+
+pub const NO_TEST: &str =
+    "no configuration test is known for it, so only a start shows whether its files are valid";
+
+pub const TIMED_OUT: &str = "the search for its files has timed out, so they were not compared";
+
+fn key(kind: &str, subject: &Path) -> String {
+    HostIssue::new(kind, &subject.to_string_lossy(), Impact::Doubt, "", "").key()
+}
+
+/// Whether a difference of this file is accepted: by itself, by a pattern, or with its directory.
+pub fn is_accepted(path: &Path, accepts: impl Fn(&str) -> bool) -> bool {
+    let (any, ending) = (path.with_file_name("*"), path.extension().unwrap_or_default());
+    let patterns = [any.with_extension(ending), path.with_extension(format!("{}*", ending.display())), any];
+    [CONFIG, CERTIFICATE, FILE, OWNER, READABLE].iter().any(|kind| accepts(&key(kind, path)))
+        || patterns.iter().any(|it| accepts(&key(CONFIG, it)))
+        || path.ancestors().skip(1).any(|it| accepts(&key(DIRECTORY, it)) || accepts(&key(CONFIG, it)))
+}
+
+/// One host's list.
+struct List<'a> {
+    items: BTreeMap<(&'a str, &'a str), &'a ComparedItem>,
+    /// All paths but trees, each with whether it exists.
+    paths: BTreeMap<&'a str, bool>,
+}
+
+impl<'a> List<'a> {
+    fn of(all: &'a [ComparedItem]) -> List<'a> {
+        let files = all.iter().filter(|it| ![TREE, READABLE, DATA].contains(&&*it.kind));
+        List {
+            items: all.iter().map(|it| ((&*it.kind, &*it.subject), it)).collect(),
+            paths: files.map(|it| (&*it.subject, !it.missing)).collect(),
+        }
+    }
+
+    fn get(&self, kind: &'a str, subject: &'a str) -> Option<&'a ComparedItem> {
+        self.items.get(&(kind, subject)).copied()
+    }
+
+    /// The nearest tree above the path, if it shows that the path does not exist.
+    fn lacks(&self, path: &'a str) -> Option<&'a ComparedItem> {
+        let is_complete = self.get(SEARCH, "").is_some_and(|it| !it.missing);
+        let tree = Path::new(path).ancestors().skip(1).find_map(|it| self.get(TREE, it.to_str()?));
+        tree.filter(|_| is_complete && !self.paths.contains_key(path))
+    }
+}
+
+/// The differences from the active node, except those of the paths that the table of the host checks names.
+pub(super) fn differences(
+    own: &ResourceChecks,
+    active: &ResourceChecks,
+    id: &str,
+    node: &str,
+) -> Vec<HostIssue> {
+    let mut found = compare(&own.files, &active.files, node);
+    let named = own.items.iter().chain(&active.items).filter(|it| it.kind == CONFIG).map(|it| &it.subject);
+    let known = BTreeSet::from_iter(named.chain(own.issues.iter().map(|it| &it.subject)));
+    found.retain(|it| !known.contains(&it.subject));
+    for it in found.iter_mut().filter(|it| matches!(&*it.kind, CONFIG | CERTIFICATE)) {
+        it.fix += &format!("; 'systole service sync {id}' on {node} copies its files");
+    }
+    found
+}
+
+fn compare(own: &[ComparedItem], active: &[ComparedItem], node: &str) -> Vec<HostIssue> {
+    let (here, there, mut found) = (List::of(own), List::of(active), BTreeSet::new());
+    let issue = |it: &ComparedItem, text: &str, fix: &str| {
+        HostIssue::new(&it.kind, &it.subject, Impact::Doubt, format!("{} {text} on {node}", it.subject), fix)
+    };
+    let correct = format!("compare it with {node}, and correct the wrong copy");
+    let restore = "give it the owner and mode that it has on the active node";
+    let is_content = |it: &&ComparedItem| [CONFIG, CERTIFICATE, GENERATED].contains(&&*it.kind);
+    let absent =
+        |kind: &str, path: &str| missing(if kind == GENERATED { CONFIG } else { kind }, path, Impact::Doubt);
+    for other in active.iter().filter(|it| !it.missing && !["", SEARCH, DATA].contains(&&*it.kind)) {
+        let (kind, path) = (&*other.kind, &*other.subject);
+        found.extend(match here.get(kind, path) {
+            Some(it) if it.versions.iter().zip(&other.versions).any(|(a, b)| a == b) => None,
+            Some(it) if it.missing && kind == TREE => Some(absent(DIRECTORY, path)),
+            Some(it) if it.missing => Some(absent(kind, path)),
+            Some(it) if it.versions.is_empty() || other.versions.is_empty() => None,
+            Some(it) if matches!(kind, DIRECTORY | OWNER) => Some(HostIssue {
+                kind: OWNER.to_owned(),
+                ..issue(it, "has another owner or mode than", restore)
+            }),
+            Some(it) => Some(issue(it, "is different from that", &correct)),
+            // a host cannot know what a missing path would be
+            None if here.paths.get(path) == Some(&false) && kind != OWNER => {
+                Some(absent(if kind == TREE { DIRECTORY } else { kind }, path))
+            }
+            None => {
+                here.lacks(path).filter(|it| !it.missing && is_content(&other)).map(|_| absent(kind, path))
+            }
+        });
+    }
+    for it in own.iter().filter(is_content).filter(|it| !it.missing) {
+        let other = there.get(&it.kind, &it.subject);
+        let is_same = other.is_some_and(|other| it.versions.iter().zip(&other.versions).any(|(a, b)| a == b));
+        // the directory of a service that the active node does not have is not in use
+        let is_surplus =
+            other.is_some_and(|it| it.missing) || there.lacks(&it.subject).is_some_and(|it| !it.missing);
+        if is_surplus && !is_same && it.kind != GENERATED {
+            found.insert(issue(it, "exists, but not", &correct));
+        }
+    }
+    let unreadable =
+        own.iter().filter(|it| it.kind == READABLE && there.get(READABLE, &it.subject).is_none());
+    let unreadable = unreadable.filter(|it| there.paths.get(&*it.subject) == Some(&true));
+    found.extend(unreadable.map(|it| missing(READABLE, &it.subject, Impact::Doubt)));
+    Vec::from_iter(found)
+}
+
+/// A note for each script of an alert or roll that is not as on the first host.
+pub(super) fn of_scripts(own: &HostChecks, first: &HostChecks) -> Vec<String> {
+    let note =
+        |it: HostIssue| format!("{}; 'systole service sync --scripts' copies one host's scripts", it.text);
+    compare(&own.scripts, &first.scripts, &first.node).into_iter().map(note).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each word is `KIND:PATH:VERSION`. The version `-` is a missing path, and may be empty.
+    fn found(own: &str, active: &str) -> String {
+        let item = |word: &str| {
+            let [kind, subject, version] = Vec::from_iter(word.split(':'))[..] else { unreachable!() };
+            ComparedItem {
+                kind: kind.into(),
+                subject: subject.into(),
+                missing: version == "-",
+                versions: version.parse().into_iter().collect(),
+            }
+        };
+        let [own, active] = [own, active].map(|it| Vec::from_iter(it.split_whitespace().map(item)));
+        Vec::from_iter(compare(&own, &active, "n1").into_iter().map(|it| it.text)).join("; ")
+    }
+
+    #[test]
+    fn a_tree_shows_changed_missing_and_surplus_files() {
+        assert_eq!(
+            found(
+                "search:: tree:/a: config:/a/x:1 config:/a/z:1 file:/a/id:",
+                "search:: tree:/a: config:/a/x:2 config:/a/y:1 config:/a/id:1"
+            ),
+            "/a/x is different from that on n1; the file /a/y is missing; /a/z exists, but not on n1"
+        );
+        assert_eq!(
+            found("search:: tree:/a:- config:/a:-", "search:: tree:/a: config:/a/x:2"),
+            "the directory /a is missing"
+        );
+    }
+
+    #[test]
+    fn a_list_that_is_absent_or_cut_short_proves_no_absence() {
+        let active = "search:: tree:/a: config:/a/x:2 config:/named:1";
+        assert_eq!(found("", active), "");
+        assert_eq!(found(active, ""), "");
+        assert_eq!(found("search::- tree:/a:", active), "");
+        assert_eq!(found("search:: tree:/a: config:/a/x:2", active), "");
+    }
+
+    #[test]
+    fn directories_need_the_same_owner() {
+        let active = "directory:/a:1 directory:/b:2 directory:/c:-";
+        assert_eq!(
+            found("directory:/a:- directory:/b:3 directory:/c:-", active),
+            "the directory /a is missing; /b has another owner or mode than on n1"
+        );
+    }
+
+    #[test]
+    fn an_accepted_pattern_covers_its_files() {
+        for accepted in
+            ["config:/etc/a/b.conf", "config:/etc/a/_.conf", "config:/etc/a/_", "directory:/etc/a"]
+        {
+            assert!(is_accepted(Path::new("/etc/a/b.conf"), |it| it == accepted), "{accepted}");
+            assert!(!is_accepted(Path::new("/etc/c/b.conf"), |it| it == accepted));
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! Finds the files of a service, for `systole verify` and `systole service sync` (`docs/guides/service-files.md`).
+//!
+//! The search begins with the directories of the unit's package, the unit's files and the paths that a user has added, and
+//! follows the paths that configuration files name. It only reads, has limits, and stays off shared and moving storage.
+
+mod identity;
+pub(crate) mod items;
+pub mod merge;
+mod names;
+mod packages;
+pub mod policy;
+mod search;
+mod service;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+pub use service::Service;
+pub(crate) use service::script_seeds;
+
+/// The size of the largest file that is compared whole, or copied.
+pub const MAX_BYTES: u64 = crate::config::MAX_BYTES;
+
+/// What a path is to its service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    Config,
+    /// Also a private key.
+    Certificate,
+    /// A link to something that is neither compared nor copied.
+    Link,
+    /// A table that was built from the file beside it. Equal tables have different bytes.
+    Compiled,
+    /// It must exist, and is not copied: a host's identity, a shared system file, or a file that the service writes.
+    Other,
+    /// It must exist, with the same owner.
+    Directory,
+}
+
+impl Role {
+    pub fn is_copied(self) -> bool {
+        !matches!(self, Role::Other | Role::Directory)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    pub role: Role,
+    /// The links among the entries that lead to it.
+    pub links: BTreeSet<PathBuf>,
+}
+
+/// The result of a search. An entry need not exist.
+#[derive(Clone, Debug, Default)]
+pub struct Files {
+    pub entries: BTreeMap<PathBuf, Entry>,
+    /// The directories whose files are all among the entries.
+    pub trees: BTreeSet<PathBuf>,
+    /// The files of the unit itself, which the check of the unit compares.
+    pub of_unit: BTreeSet<PathBuf>,
+    /// Its data directories.
+    pub data: BTreeSet<PathBuf>,
+    /// What was left out, a sentence each.
+    pub untested: BTreeSet<String>,
+    /// It has reached a limit.
+    pub is_cut_short: bool,
+}
+
+/// Where the search for one resource begins.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Seeds {
+    /// The full name of its unit.
+    pub unit: Option<String>,
+    /// Files, directories and patterns.
+    pub added: Vec<String>,
+    pub excluded: Vec<String>,
+    /// The data directories that other hosts have seen.
+    pub data: BTreeSet<PathBuf>,
+    /// The paths that the files name are not followed.
+    pub is_literal: bool,
+    /// What stands for `/` when a path is judged; empty outside tests.
+    pub root: PathBuf,
+}
+
+impl Seeds {
+    pub fn is_empty(&self) -> bool {
+        self.unit.is_none() && self.added.is_empty()
+    }
+}

@@ -1,0 +1,337 @@
+//! The search itself. All calls block.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::fs;
+use std::path::{Component, Path, PathBuf};
+
+use platform::unit::{self, Unit};
+
+use super::policy::{self, ending, name};
+use super::{Entry, Files, Role, Seeds, identity, names, packages};
+use crate::config::{self, MAX_BYTES};
+use crate::host::{Host, Place};
+
+/// Limits for one resource: its entries, the entries of directories that are read, and the bytes that are read.
+const MAX_ENTRIES: usize = 600;
+const MAX_LISTED: usize = 5000;
+const MAX_READ: usize = 16 << 20;
+
+const CONFIG_ENDINGS: [&str; 10] =
+    ["cf", "cfg", "cnf", "conf", "env", "ini", "properties", "toml", "yaml", "yml"];
+const TABLE_ENDINGS: [&str; 5] = ["cdb", "db", "lmdb", "sqlite", "sqlite3"];
+
+/// Why a path is looked at.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Origin {
+    /// It is in a directory of the service, or a user has added it.
+    Own,
+    Named,
+    /// This link leads to it.
+    Target(PathBuf),
+}
+
+struct Search<'a> {
+    host: &'a Host,
+    seeds: &'a Seeds,
+    mounts: String,
+    /// What the running service writes.
+    written: BTreeSet<PathBuf>,
+    /// What its start creates.
+    prepared: Vec<PathBuf>,
+    open: VecDeque<(PathBuf, Origin)>,
+    listed: usize,
+    read: usize,
+    files: Files,
+}
+
+/// `unit` is that of the seeds, if it is loaded.
+pub(super) fn run(host: &Host, seeds: &Seeds, unit: Option<&Unit>) -> Files {
+    let mut search = Search {
+        host,
+        seeds,
+        mounts: fs::read_to_string("/proc/self/mounts").unwrap_or_default(),
+        written: BTreeSet::new(),
+        prepared: Vec::new(),
+        open: seeds.added.iter().map(|it| (it.into(), Origin::Own)).collect(),
+        listed: 0,
+        read: 0,
+        files: Files::default(),
+    };
+    if let Some(unit) = unit {
+        search.begin_with(unit);
+        search.files.of_unit = unit.files().into_iter().collect();
+        unit.job().and_then(|it| Unit::inspect(&it).ok()).iter().for_each(|job| search.begin_with(job));
+    }
+    while let Some((path, origin)) = search.open.pop_front() {
+        if search.files.entries.len() >= MAX_ENTRIES || search.read > MAX_READ {
+            search.files.is_cut_short = true;
+            break;
+        }
+        search.visit(path, &origin);
+    }
+    for directory in &search.files.data.clone() | &seeds.data {
+        search.require_directory(&directory);
+    }
+    let mut files = search.files;
+    if files.is_cut_short {
+        files.untested.insert("it has too many files, so only some were found; 'systole service files --exclude' leaves some out".to_owned());
+    }
+    identity::exempt(&mut files, &host.node, &host.nodes, &seeds.added);
+    files
+}
+
+/// The unit of the seeds, if systemd has it.
+pub(super) fn unit_of(seeds: &Seeds) -> Option<Unit> {
+    let name = seeds.unit.as_ref().filter(|_| unit::has_systemd())?;
+    Unit::inspect(name).ok().filter(|it| it.load() == "loaded")
+}
+
+impl Search<'_> {
+    fn begin_with(&mut self, unit: &Unit) {
+        let own = unit.files().into_iter().filter(|it| policy::ban(it, false).is_none());
+        self.open.extend(own.map(|it| (it, Origin::Own)));
+        let drop_ins = Path::new("/etc/systemd/system").join(format!("{}.d", unit.name()));
+        self.files.trees.insert(drop_ins);
+        if !unit.get("RootDirectory").is_empty() || !unit.get("RootImage").is_empty() {
+            self.files
+                .untested
+                .insert(format!("{} has a root directory of its own, which was not searched", unit.name()));
+            return;
+        }
+        self.written.extend(unit.written_files());
+        self.files.data.extend(unit.open_data());
+        for (base, property) in
+            policy::STATE.into_iter().zip(["CacheDirectory", "StateDirectory", "LogsDirectory"])
+        {
+            self.prepared.extend(unit.list(property).iter().map(|it| Path::new(base).join(it)));
+        }
+        let commands = unit.commands("ExecStartPre").into_iter();
+        let creating = commands.filter(|it| ["mkdir", "install"].contains(&name(Path::new(&it.program))));
+        self.prepared
+            .extend(creating.flat_map(|it| it.arguments).filter(|it| it.starts_with('/')).map(PathBuf::from));
+        let places = packages::places(unit.name());
+        let instance = unit.name().split_once('@').and_then(|it| Some(it.1.rsplit_once('.')?.0));
+        let of_instance = instance.map(|it| self.of_instance(&places, it)).filter(|it| !it.is_empty());
+        self.open.extend(of_instance.unwrap_or(places).into_iter().map(|it| (it, Origin::Own)));
+        self.open.extend(unit.environment_files().into_iter().map(|it| (it.0.into(), Origin::Own)));
+        for path in unit.mentioned_paths().iter().map(|it| PathBuf::from_iter(Path::new(it))) {
+            let is_setting = ending(&path) == "json" && policy::ban(&path, false).is_none();
+            self.open.push_back((path, if is_setting { Origin::Own } else { Origin::Named }));
+        }
+    }
+
+    /// What is named after an instance, in the places of its template and one level below.
+    fn of_instance(&mut self, places: &BTreeSet<PathBuf>, instance: &str) -> BTreeSet<PathBuf> {
+        let mut found = BTreeSet::new();
+        for place in places.iter().filter(|_| instance != "-") {
+            let below = self.list(place);
+            let further = Vec::from_iter(below.iter().flat_map(|it| self.list(it)));
+            let is_own = |path: &PathBuf| {
+                let stem = path.file_stem().unwrap_or_default().to_string_lossy();
+                path.ends_with(unit::unescape(instance).trim_start_matches('/'))
+                    || stem == instance
+                    || stem.ends_with(&format!("-{instance}"))
+            };
+            found.extend(below.into_iter().chain(further).filter(is_own));
+        }
+        found
+    }
+
+    /// Sorted; empty for anything but a local directory.
+    fn list(&mut self, directory: &Path) -> Vec<PathBuf> {
+        if !matches!(self.place(directory), Some(Place::Here(_, data)) if data.is_dir()) {
+            return Vec::new();
+        }
+        let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+        let mut all =
+            Vec::from_iter(entries.take(MAX_LISTED.saturating_sub(self.listed)).map(|it| it.path()));
+        self.listed += all.len();
+        self.files.is_cut_short |= self.listed >= MAX_LISTED;
+        all.retain(|it| !policy::is_backup(it) && ![".git", ".svn", ".hg"].contains(&name(it)));
+        all.sort();
+        all
+    }
+
+    /// `None` for a path that is not looked at.
+    fn place(&mut self, path: &Path) -> Option<Place> {
+        if !policy::is_plain(path)
+            || policy::is_volatile(&self.judged(path))
+            || policy::is_covered(path, &self.seeds.excluded)
+        {
+            return None;
+        }
+        if unit::is_shared(&self.mounts, path) {
+            self.files
+                .untested
+                .insert(format!("{} is on a shared file system, and was not checked", path.display()));
+            return None;
+        }
+        match self.host.find(path) {
+            Place::Storage => None,
+            Place::Unreadable(error) => {
+                self.files.untested.insert(format!("{} cannot be read ({error})", path.display()));
+                None
+            }
+            place => Some(place),
+        }
+    }
+
+    fn judged(&self, path: &Path) -> PathBuf {
+        Path::new("/").join(path.strip_prefix(&self.seeds.root).unwrap_or(path))
+    }
+
+    fn ban(&self, path: &Path, is_certificate: bool) -> Option<&'static str> {
+        policy::ban(&self.judged(path), is_certificate)
+    }
+
+    fn add(&mut self, path: &Path, role: Role) {
+        self.files.entries.insert(path.to_owned(), Entry { role, links: BTreeSet::new() });
+    }
+
+    fn is_data(&self, path: &Path) -> bool {
+        // a service may keep its data beside its configuration
+        let is_inside = self.files.data.iter().chain(&self.seeds.data).any(|it| path.starts_with(it));
+        self.written.contains(path)
+            || is_inside && !CONFIG_ENDINGS.contains(&ending(path)) && !policy::has_certificate_name(path)
+    }
+
+    fn visit(&mut self, path: PathBuf, origin: &Origin) {
+        if name(&path).contains('*') {
+            let matching = path.parent().map(|it| self.list(it)).unwrap_or_default().into_iter();
+            let matching = matching.filter(|it| crate::table::matches(name(&path), name(it)));
+            return self.open.extend(matching.map(|it| (it, origin.clone())));
+        }
+        if !self.files.entries.get(&path).is_some_and(|it| it.role.is_copied())
+            && !self.files.trees.contains(&path)
+        {
+            self.examine(&path, origin);
+        }
+        if let (Origin::Target(link), Some(entry)) = (origin, self.files.entries.get_mut(&path)) {
+            entry.links.insert(link.clone());
+        }
+    }
+
+    fn examine(&mut self, path: &Path, origin: &Origin) {
+        let Some(place) = self.place(path) else { return };
+        let (real, is_directory) = match &place {
+            Place::Here(_, data) if !data.is_dir() && !data.is_file() => return,
+            Place::Here(real, data) => (Some(real.as_path()), data.is_dir()),
+            _ => (None, false),
+        };
+        let is_certificate = policy::has_certificate_name(path) && !is_directory;
+        let is_setting = *origin == Origin::Own
+            || *origin != Origin::Named && !is_directory
+            || is_certificate
+            || ["/etc", "/usr/local/etc"].iter().any(|it| path.starts_with(it))
+            || CONFIG_ENDINGS.contains(&ending(path));
+        if !is_setting || self.ban(path, is_certificate).is_some() || self.is_data(path) {
+            return self.require(path, &place);
+        }
+        if let Ok(target) = fs::read_link(path) {
+            self.open.push_back((joined(path, &target), Origin::Target(path.to_owned())));
+            if is_directory || real.is_some_and(|it| self.ban(it, is_certificate).is_some()) {
+                return self.add(path, Role::Link);
+            }
+        }
+        if real.is_none() && *origin == Origin::Own || is_directory {
+            self.files.trees.insert(path.to_owned());
+        }
+        if is_directory {
+            let below = self.list(path);
+            return self.open.extend(below.into_iter().map(|it| (it, Origin::Own)));
+        }
+        match real {
+            Some(real) => self.read_file(path, real),
+            None => self.add(path, if is_certificate { Role::Certificate } else { Role::Config }),
+        }
+    }
+
+    fn read_file(&mut self, path: &Path, real: &Path) {
+        let content = match config::read(real, MAX_BYTES + 1) {
+            Ok(content) if content.len() as u64 <= MAX_BYTES => content,
+            result => {
+                let reason = result.map_or_else(
+                    |it| format!("cannot be read ({it})"),
+                    |_| "is larger than 1 MiB".to_owned(),
+                );
+                self.files
+                    .untested
+                    .insert(format!("{} {reason}, and is neither compared nor copied", path.display()));
+                return self.add(path, Role::Other);
+            }
+        };
+        self.read += content.len();
+        let (is_binary, text) = (content.contains(&0), String::from_utf8_lossy(&content));
+        let role =
+            match () {
+                () if policy::is_pem(&content) => Role::Certificate,
+                () if policy::is_state(real) && policy::ban(real, false).is_some() => return,
+                () if policy::has_certificate_name(path) && is_binary => Role::Certificate,
+                () if is_binary && TABLE_ENDINGS.contains(&ending(path)) => {
+                    if path.with_extension("").exists() { Role::Compiled } else { Role::Other }
+                }
+                // OpenLDAP's database of settings
+                () if text.starts_with("# AUTO-GENERATED FILE") && ending(path) == "ldif" => Role::Other,
+                () => Role::Config,
+            };
+        self.add(path, role);
+        let is_unit = path.starts_with("/etc/systemd");
+        if role != Role::Certificate
+            && !is_binary
+            && !is_unit
+            && !self.seeds.is_literal
+            && names::is_worth_reading(path, &text)
+        {
+            let named = names::in_text(&text, path.parent().unwrap_or(path));
+            self.open.extend(named.into_iter().map(|it| (it, Origin::Named)));
+        }
+    }
+
+    /// A path that only has to exist. The service creates its logs and its data, but not their directories.
+    fn require(&mut self, path: &Path, place: &Place) {
+        let is_file = matches!(place, Place::Here(_, data) if data.is_file());
+        if self.seeds.added.iter().any(|it| path == Path::new(it)) {
+            let reason = self.ban(path, false).unwrap_or("is data");
+            self.files
+                .untested
+                .insert(format!("{} {reason}, and is neither compared nor copied", path.display()));
+        }
+        let is_log = ["log", "pid"].contains(&ending(path)) || name(path).ends_with("_log");
+        if policy::is_state(path) {
+            self.require_directory(&PathBuf::from_iter(path.iter().take(4)));
+        }
+        if is_log || self.written.contains(path) {
+            path.parent().iter().for_each(|it| self.require_directory(it));
+        } else if !(policy::is_state(path) || policy::is_container(path) || is_file && self.is_data(path)) {
+            self.add(path, Role::Other);
+        }
+    }
+
+    fn require_directory(&mut self, path: &Path) {
+        let is_general = policy::is_container(path) || policy::STATE.iter().any(|it| path == Path::new(it));
+        if is_general
+            || self.prepared.iter().any(|it| path.starts_with(it))
+            || self.files.trees.contains(path)
+        {
+            return;
+        }
+        match self.place(path) {
+            Some(Place::Here(_, data)) if !data.is_dir() => {}
+            Some(_) => self.add(path, Role::Directory),
+            None => {}
+        }
+    }
+}
+
+/// Where a link leads, without following further links.
+fn joined(link: &Path, target: &Path) -> PathBuf {
+    let mut path = link.parent().unwrap_or(link).to_owned();
+    for part in target.components() {
+        match part {
+            Component::ParentDir => _ = path.pop(),
+            Component::CurDir => {}
+            other => path.push(other),
+        }
+    }
+    path
+}

@@ -1,0 +1,172 @@
+//! What `systole service sync` needs to know about a service on this host.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use api::{HostIssue, Impact};
+use change::Configuration;
+use change::unit_settings::PART_OF;
+use view::health::hosts::{SKIPPED_TEST, note};
+
+use super::{Entry, Files, Seeds, policy, search};
+use crate::host::Host;
+use crate::table::{Kind, Table, matches};
+use crate::{Call, Input, needs};
+
+/// Where root keeps the scripts of checks and rolls, and the rows of the host checks.
+const SCRIPTS: [&str; 3] = [change::service_check::SCRIPTS, "/etc/systole/roll.d", "/etc/systole/checks.d"];
+
+#[derive(Debug, Default)]
+pub struct Service {
+    /// Those of all its resources.
+    pub files: Files,
+    /// The cluster may run it on this host.
+    pub is_allowed: bool,
+    /// Its resources, each with its tests and its unit.
+    pub resources: Vec<(String, Call)>,
+    /// This host's name and addresses.
+    pub own_words: Vec<String>,
+    /// Patterns of files, each with the words that begin lines about one host.
+    pub ignored: Vec<(String, Vec<String>)>,
+    pub excluded: Vec<String>,
+    pub accepted: BTreeSet<String>,
+    /// Directories in which the cluster mounts storage.
+    pub storage: BTreeSet<PathBuf>,
+}
+
+/// The primitives of a group or clone, or a primitive with the further units that were added with it.
+fn resources(configuration: &Configuration, name: &str) -> Result<Vec<String>, String> {
+    let missing =
+        || format!("there is no service '{}': 'systole service list' shows all", name.escape_default());
+    let mut all = configuration.primitives(configuration.resource(name).ok_or_else(missing)?);
+    let is_part = |it: &xml::NodeId| {
+        configuration.meta(*it, PART_OF).is_some_and(|it| it == name)
+            || configuration.id(*it).trim_end_matches(char::is_numeric) == format!("{name}-socket")
+    };
+    all.extend(configuration.resources().into_iter().filter(is_part));
+    Ok(all.into_iter().map(|it| configuration.id(it).to_owned()).collect())
+}
+
+pub(crate) fn script_seeds(wanted: &needs::Wanted) -> Seeds {
+    let alerts =
+        wanted.alerts.iter().map(|it| it.subject.clone()).filter(|it| !it.starts_with("/usr/share/"));
+    Seeds {
+        added: SCRIPTS.map(str::to_owned).into_iter().chain(alerts).collect(),
+        is_literal: true,
+        ..Seeds::default()
+    }
+}
+
+impl Service {
+    /// Searches this host. `cib` must have its status. Without a name, it finds the scripts of checks, alerts and rolls.
+    ///
+    /// # Errors
+    /// There is no such service.
+    pub fn find(cib: &str, node: &str, name: Option<&str>, now: i64) -> Result<Service, String> {
+        let document = xml::Document::parse(cib).map_err(|it| it.to_string())?;
+        let (typed, _) = cib::Cib::from_document(&document);
+        let input = Input { node: node.to_owned(), now, with_calls: true, ..Input::default() };
+        let wanted = needs::all(&typed, &Table::of_host(&crate::tables()).0, &input);
+        let host = Host::new(&input, &wanted);
+        let others = |word: &&String| **word == host.node || !host.nodes.contains(word);
+        let own_words = host.filter.host_words.iter().filter(others).cloned().collect();
+        let mut service = Service { own_words, storage: wanted.storage.clone(), ..Service::default() };
+        let Some(name) = name else {
+            service.is_allowed = true;
+            service.files = search::run(&host, &super::script_seeds(&wanted), None);
+            return Ok(service);
+        };
+        let ids = resources(&Configuration::new(document), name)?;
+        for resource in wanted.resources.iter().filter(|it| ids.contains(&it.id)) {
+            let rows = resource.needs.iter().filter(|it| it.kind == Kind::Config);
+            service.ignored.extend(rows.clone().map(|it| (it.subject.clone(), it.ignored.clone())));
+            let mut seeds = resource.seeds.clone();
+            seeds.added.extend(rows.map(|it| it.subject.clone()));
+            let files = search::run(&host, &seeds, search::unit_of(&seeds).as_ref());
+            let unit_key =
+                HostIssue::new("unit", resource.unit.as_deref().unwrap_or_default(), Impact::Doubt, "", "")
+                    .key();
+            if resource.accepted.contains(&unit_key) {
+                service.excluded.extend(files.of_unit.iter().map(|it| it.display().to_string()));
+                service.excluded.extend(resource.unit.iter().map(|it| format!("/etc/systemd/system/{it}.d")));
+            }
+            service.absorb(files);
+            service.excluded.extend(seeds.excluded);
+            service.accepted.extend(resource.accepted.iter().cloned());
+            service.is_allowed |= resource.is_allowed;
+            // a resource in maintenance has no call
+            let call = resource.call.clone().unwrap_or_else(|| Call {
+                probe: true,
+                tests: resource.tests.clone(),
+                unit: resource.unit.clone(),
+                storage: wanted.storage.clone(),
+                floating: wanted.floating.clone(),
+                ..Call::default()
+            });
+            service.resources.push((resource.id.clone(), call));
+        }
+        Ok(service)
+    }
+
+    fn absorb(&mut self, files: Files) {
+        let own = &mut self.files;
+        for (path, entry) in files.entries {
+            let known = own.entries.entry(path).or_insert_with(|| entry.clone());
+            // what is data to one unit is not copied for another
+            if !entry.role.is_copied() {
+                known.role = entry.role;
+            }
+        }
+        own.trees.extend(files.trees);
+        own.data.extend(files.data);
+        own.untested.extend(files.untested);
+        own.is_cut_short |= files.is_cut_short;
+    }
+
+    /// Why this path is neither sent nor written on this host, as the end of a sentence about it.
+    pub fn ban(&self, path: &Path, is_certificate: bool) -> Option<&'static str> {
+        let entry = self.files.entries.get(path);
+        let is_accepted = |it: &Path| view::health::files::is_accepted(it, |key| self.accepted.contains(key));
+        policy::ban(path, is_certificate).or_else(|| match () {
+            () if policy::is_covered(path, &self.excluded) => Some("is excluded"),
+            () if is_accepted(path) || entry.is_some_and(|it| it.links.iter().any(|it| is_accepted(it))) => {
+                Some("is an accepted difference")
+            }
+            () if self.storage.iter().any(|it| path.starts_with(it)) => {
+                Some("is on storage that the cluster mounts")
+            }
+            () if entry.is_some_and(|it| !it.role.is_copied()) => {
+                Some("is data, or a part of the host's identity")
+            }
+            () => None,
+        })
+    }
+
+    /// The entries that exist here and may be copied.
+    pub fn copied(&self) -> BTreeMap<&PathBuf, &Entry> {
+        let all = self
+            .files
+            .entries
+            .iter()
+            .filter(|(path, it)| it.role.is_copied() && self.ban(path, true).is_none());
+        all.filter(|it| it.0.symlink_metadata().is_ok()).collect()
+    }
+
+    /// The words that begin this file's lines about one host.
+    pub fn ignored_in(&self, path: &Path) -> Vec<String> {
+        let rows = self.ignored.iter().filter(|it| matches(&it.0, &path.to_string_lossy()));
+        rows.flat_map(|it| it.1.clone()).collect()
+    }
+
+    /// Runs the configuration tests. A test that was skipped or is unknown gives an issue of the lowest impact.
+    pub async fn test(&self) -> Vec<HostIssue> {
+        let mut found = Vec::new();
+        for (id, call) in &self.resources {
+            found.extend(crate::active::issues(id, call).await);
+        }
+        if !self.resources.is_empty() && self.resources.iter().all(|it| it.1.tests.is_empty()) {
+            found.push(note(SKIPPED_TEST, "", view::health::files::NO_TEST.to_owned(), ""));
+        }
+        found
+    }
+}
