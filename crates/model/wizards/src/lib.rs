@@ -9,7 +9,7 @@ mod catalog;
 mod parts;
 
 pub use answers::{Answers, Mistake};
-pub use catalog::{ALL, SERVICE, UnitNeeds, gateway_id, gateway_parts, service_parts};
+pub use catalog::{ALL, SERVICE, UnitNeeds, gateway_id, gateway_parts, service_parts, service_settings};
 pub use catalog::{DatabaseParts, database_parts, only_on};
 
 use change::{Change, Pair};

@@ -13,6 +13,7 @@ use wizards::{Answers, SERVICE};
 
 use super::gateway::Gateway;
 use super::hosts::{Copies, perform};
+use super::members::Members;
 use super::survey::Survey;
 use super::{parts, primitives, refusal, short};
 use crate::watch::Watch;
@@ -27,6 +28,8 @@ pub struct Plan {
     /// Why the hosts were not checked.
     pub unchecked: Option<String>,
     pub warnings: Vec<String>,
+    /// The units that it pulls in, and that could join its group. A warning names each.
+    pub offers: Vec<String>,
     /// The node whose copy keeps running.
     pub running_on: Option<String>,
     /// Where it is to start, if it was asked for.
@@ -60,6 +63,16 @@ pub fn plan(
     configuration: &Configuration,
     given: &[Pair],
 ) -> Result<Plan, Problem> {
+    plan_with_members(client, configuration, given, &[])
+}
+
+/// The same for a service with further units, which join its group.
+pub fn plan_with_members(
+    mut client: Option<&mut Client>,
+    configuration: &Configuration,
+    given: &[Pair],
+    others: &[String],
+) -> Result<Plan, Problem> {
     let (mut given, wanted) = (given.to_vec(), answers(given)?);
     let node = wanted.has("node").then(|| wanted.get("node").to_owned());
     if let Some(node) = node.as_ref().filter(|it| !configuration.has_node(it)) {
@@ -75,44 +88,60 @@ pub fn plan(
     };
     let check = wanted.has("check").then(|| wanted.get("check").parse::<Check>()).transpose();
     let check = check.map_err(|text| Problem::new(exit::USAGE, text))?;
-    let survey =
-        Survey::take(client, &request, resource_of(configuration, &[short(&request.unit)]).is_none())?;
+    let survey = Survey::take(
+        client.as_deref_mut(),
+        &request,
+        resource_of(configuration, &[short(&request.unit)]).is_none(),
+    )?;
     let names = Vec::from_iter([&survey.service].into_iter().chain(&survey.wrappers).map(|it| &*it.name));
     let existing = resource_of(configuration, &[&names[..], &[short(&request.unit)]].concat());
+    let members = Members::take(client, configuration, &request, &survey, existing, others)?;
+    let group = Vec::from_iter([&survey].into_iter().chain(members.all()));
     let old_check = existing.and_then(|it| configuration.meta(it, CHECK));
     let has_check = check.is_some() || old_check.is_some();
     let mut plan = Plan {
         id: existing.map_or(wanted.get("id"), |it| configuration.id(it)).to_owned(),
         unit: survey.service.name.clone(),
-        warnings: survey.warnings(&request.nodes, has_check),
+        warnings: survey.warnings(&request.nodes, has_check, &group),
+        offers: members.offers(&survey, configuration),
         unchecked: survey.unavailable.clone(),
         check: check.filter(|it| Some(it.to_string()) != old_check),
         ip: wanted.get("ip").parse().ok(),
         force: wanted.is_yes("force"),
-        disable: survey
-            .wrappers
+        disable: group
             .iter()
-            .chain(survey.units())
+            .flat_map(|it| it.wrappers.iter().chain(it.units()))
             .filter_map(|it| it.copies(|it| it.enabled))
             .collect(),
         ..Plan::default()
     };
-    let faults = survey.faults(has_check);
-    if !faults.is_empty() && existing.is_none() && !plan.force {
+    let of_members = Vec::from_iter(members.all().flat_map(|it| it.faults(false)));
+    let faults = [survey.faults(has_check), of_members.clone()].concat();
+    if !faults.is_empty() && (existing.is_none() || !of_members.is_empty()) && !plan.force {
         return Err(refusal(format!("{}\n--force adds it anyway.", faults.join("\n"))));
     }
     plan.warnings.extend(faults);
+    plan.warnings.extend(members.all().flat_map(|it| it.warnings(&request.nodes, false, &group)));
+    plan.warnings.extend(members.warnings(&survey, configuration, existing));
+    plan.warnings.extend(plan.offers.iter().map(|it| {
+        let issue = view::health::hosts::pulled_in(&plan.unit, it);
+        format!("{}: {}", issue.text, issue.fix)
+    }));
     if wanted.has("gateway") {
         plan.watch_gateway(configuration, existing.is_some(), wanted.get("gateway"))?;
     }
     if let Some(existing) = existing {
+        plan.include(configuration, existing, &survey, &members)?;
         return plan.update(configuration, existing, owner);
     }
     given.push(("unit".to_owned(), plan.unit.clone()));
     given.extend(plan.check.iter().map(|it| ("check".to_owned(), it.to_string())));
     let prefix = survey.prefix.filter(|_| !wanted.has("cidr_netmask"));
     given.extend(prefix.map(|it| ("cidr_netmask".to_owned(), it.to_string())));
-    (plan.address, plan.service) = wizards::service_parts(&answers(&given)?, &survey.needs());
+    let needs = wizards::UnitNeeds { has_members: !members.is_empty(), ..survey.needs() };
+    (plan.address, plan.service) = wizards::service_parts(&answers(&given)?, &needs);
+    let first = if survey.sockets.is_empty() { plan.id.clone() } else { format!("{}-socket", plan.id) };
+    plan.service.extend(members.changes(&survey, &plan.id, &first, &format!("{}-group", plan.id))?);
     match owner {
         // left by a run that was interrupted
         Some(it) if configuration.id(it) == format!("{}-address", plan.id) => plan.address.clear(),
@@ -124,8 +153,14 @@ pub fn plan(
         plan.warnings.push("with symmetric-cluster=false, the address does not follow its link".to_owned());
     }
     plan.check_ids(configuration, &survey)?;
-    plan.place(&survey, node)?;
-    survey.service.all(|it| &it.local_data).iter().for_each(|it| plan.note_data(configuration, it));
+    plan.place(&survey, &members, node)?;
+    let mounts = Vec::from_iter(group.iter().filter_map(|it| platform::unit::mount_point(&it.service.name)));
+    let data = std::collections::BTreeSet::from_iter(
+        group.iter().flat_map(|it| it.service.all(|it| &it.local_data)),
+    );
+    for directory in data.iter().filter(|it| mounts.iter().all(|mount| !Path::new(it).starts_with(mount))) {
+        plan.note_data(configuration, directory);
+    }
     Ok(plan)
 }
 
@@ -140,7 +175,7 @@ fn taken_address(configuration: &Configuration, owner: xml::NodeId, wanted: &Ans
     ))
 }
 
-fn resource_of(configuration: &Configuration, names: &[&str]) -> Option<xml::NodeId> {
+pub(super) fn resource_of(configuration: &Configuration, names: &[&str]) -> Option<xml::NodeId> {
     primitives(configuration).find(|it| {
         let agent = configuration.agent(*it);
         matches!(&*agent.class, "systemd" | "service" | "lsb") && names.contains(&short(&agent.kind))
@@ -174,6 +209,35 @@ impl Plan {
         Ok(())
     }
 
+    /// Further units join a service that is a resource already. Their copies on the service's node keep running.
+    fn include(
+        &mut self,
+        configuration: &Configuration,
+        existing: xml::NodeId,
+        survey: &Survey,
+        members: &Members,
+    ) -> Result<(), Problem> {
+        if members.is_empty() {
+            return Ok(());
+        }
+        let container = configuration.container(existing).map(|it| configuration.id(it).to_owned());
+        let group = container.clone().unwrap_or_else(|| format!("{}-group", self.id));
+        if container.is_none() {
+            let join = Change::Group { id: group.clone(), members: vec![self.id.clone()], beside: None };
+            self.service.extend([join, wizards::service_settings(&group)]);
+        }
+        let first =
+            parts(configuration, &self.id, "socket").first().map_or(&*self.id, |it| configuration.id(*it));
+        let changes = members.changes(survey, &self.id, first, &group)?;
+        self.service.extend(changes);
+        self.check_new_ids(configuration, container.is_none())?;
+        let node = survey.service.nodes(|it| it.active).into_iter().next();
+        self.sort_copies(&Vec::from_iter(members.all().rev()), node.as_ref());
+        let runs = |node: &String| members.before.iter().all(|it| it.runs_on(node));
+        self.running_on = node.filter(runs);
+        Ok(())
+    }
+
     /// For a unit that is a resource already, only the check, the gateway and the boot sequence change.
     fn update(
         mut self,
@@ -186,7 +250,7 @@ impl Plan {
             |it| configuration.container(it).is_some_and(|it| Some(it) == configuration.container(existing));
         if let Some(address) = self.ip.filter(|_| !owner.is_some_and(is_beside)) {
             return Err(refusal(format!(
-                "{unit} is the resource {id} already, without the address {address}: 'systole resource' changes it"
+                "{unit} is the resource {id} already, without the address {address}: 'systole service address' changes it"
             )));
         }
         if let Some(check) = &self.check {
@@ -200,8 +264,14 @@ impl Plan {
             self.service.push(Change::SetMeta { resource: id.clone(), values });
         }
         // nothing would start a socket that is not a resource
-        self.disable
-            .retain(|it| !it.unit.ends_with(".socket") || resource_of(configuration, &[&it.unit]).is_some());
+        let is_new = |unit: &str| {
+            self.service.iter().any(|it| matches!(it, Change::AddPrimitive(it) if it.agent.kind == unit))
+        };
+        self.disable.retain(|it| {
+            !it.unit.ends_with(".socket")
+                || is_new(&it.unit)
+                || resource_of(configuration, &[&it.unit]).is_some()
+        });
         Ok(self)
     }
 
@@ -232,7 +302,11 @@ impl Plan {
                 self.unit
             )));
         }
-        let has_new_group = !self.address.is_empty() || self.ip.is_none() && !survey.sockets.is_empty();
+        let has_group = self.service.iter().any(|it| matches!(it, Change::Group { .. }));
+        self.check_new_ids(configuration, !self.address.is_empty() || self.ip.is_none() && has_group)
+    }
+
+    fn check_new_ids(&self, configuration: &Configuration, has_new_group: bool) -> Result<(), Problem> {
         let group = has_new_group.then(|| format!("{}-group", self.id));
         let added = self.address.iter().chain(&self.service).filter_map(|it| match it {
             Change::AddPrimitive(it) => Some(&it.id),
@@ -246,7 +320,7 @@ impl Plan {
     }
 
     /// Only an administrator knows which of several copies has the right data.
-    fn place(&mut self, survey: &Survey, node: Option<String>) -> Result<(), Problem> {
+    fn place(&mut self, survey: &Survey, members: &Members, node: Option<String>) -> Result<(), Problem> {
         let running = survey.service.nodes(|it| it.active);
         if node.is_none() && running.len() > 1 {
             return Err(refusal(format!(
@@ -257,12 +331,25 @@ impl Plan {
         }
         self.node = node.or_else(|| running.first().cloned());
         // systemd cannot start a socket while its service runs
-        let is_complete = |node: &String| survey.units().all(|it| it.nodes(|it| it.active).contains(node));
+        let is_complete = |node: &String| members.before.iter().chain([survey]).all(|it| it.runs_on(node));
         self.running_on = self.node.clone().filter(is_complete);
-        let is_kept = |it: &UnitOnHost| Some(&it.node) == self.running_on.as_ref();
-        self.stop = survey.units().filter_map(|it| it.copies(|it| it.active && !is_kept(it))).collect();
-        self.keep = survey.units().filter_map(|it| it.copies(is_kept)).collect();
+        let order = Vec::from_iter(members.before.iter().chain([survey]).chain(&members.after).rev());
+        self.sort_copies(&order, self.running_on.clone().as_ref());
         Ok(())
+    }
+
+    /// The running copies on `node` are kept, and the others are stopped in this order.
+    fn sort_copies(&mut self, surveys: &[&Survey], node: Option<&String>) {
+        let is_kept = |it: &UnitOnHost| Some(&it.node) == node;
+        let with_jobs = surveys.iter().flat_map(|it| it.units().chain(&it.job));
+        self.stop = with_jobs.filter_map(|it| it.copies(|it| it.active && !is_kept(it))).collect();
+        let units = surveys.iter().flat_map(|it| it.units());
+        self.keep = units.filter_map(|it| it.copies(|it| it.active && is_kept(it))).collect();
+    }
+
+    /// Whether the running copy of this unit is taken over.
+    pub fn keeps(&self, unit: &str) -> bool {
+        self.keep.iter().any(|it| it.unit == unit)
     }
 
     pub fn changes_configuration(&self) -> bool {

@@ -1,16 +1,19 @@
 //! systemd units as services of the cluster, for `systole service` and the console (`docs/guides/service.md`).
 
 mod add;
+mod address;
 mod database;
 mod gateway;
 mod hosts;
+mod members;
 pub mod remove;
 mod survey;
 
 use change::Configuration;
 
 use crate::{Problem, exit};
-pub use add::{Plan, plan};
+pub use add::{Plan, plan, plan_with_members};
+pub use address::Readdress;
 pub use database::{check_address, databases, only_in};
 pub use gateway::gateway_of;
 
@@ -20,6 +23,20 @@ fn refusal(text: impl Into<String>) -> Problem {
 
 fn short(unit: &str) -> &str {
     unit.trim_end_matches(".service")
+}
+
+/// The id that a unit's resource gets unless the user names another.
+pub fn default_id(unit: &str) -> String {
+    let own = change::configuration::sanitized(&short(unit).replace('@', "-").replace("\\x2d", "-"));
+    if own.starts_with(char::is_alphabetic) { own } else { format!("service-{own}") }
+}
+
+/// The resources of the further units that were added with the service `id`, in the order of their start.
+pub fn members_of(configuration: &Configuration, id: &str) -> Vec<xml::NodeId> {
+    let group = configuration.resource(id).and_then(|it| configuration.container(it));
+    let mut all = group.map(|it| configuration.primitives(it)).unwrap_or_default();
+    all.retain(|it| configuration.meta(*it, change::unit_settings::PART_OF).is_some_and(|it| it == id));
+    all
 }
 
 fn primitives(configuration: &Configuration) -> impl Iterator<Item = xml::NodeId> {

@@ -3,14 +3,14 @@
 use change::Configuration;
 use view::removal::{self, Progress, cannot_stop};
 
-use super::{gateway_of, parts, refusal};
+use super::{gateway_of, members_of, parts, refusal};
 use crate::watch::Watch;
 use crate::{Problem, clock, copies, service_guard};
 
-/// The service and its sockets, and its address and gateway unless other members of the group remain.
+/// The service with its sockets and further units, and its address and gateway unless other members of the group remain.
 pub fn resources_of(configuration: &Configuration, service: xml::NodeId) -> Vec<String> {
     let id = configuration.id(service);
-    let mut own = [parts(configuration, id, "socket"), vec![service]].concat();
+    let mut own = [parts(configuration, id, "socket"), members_of(configuration, id), vec![service]].concat();
     let address = parts(configuration, id, "address");
     if configuration
         .container(service)

@@ -32,6 +32,14 @@ impl Unit {
         self.details().flat_map(list).cloned().collect()
     }
 
+    /// Without `.service`. A unit that something else needs on any host is left out.
+    pub fn pulled_in(&self) -> Vec<String> {
+        let all = self.all(|it| &it.pulled_in).into_iter();
+        all.filter(|name| self.details().all(|it| it.pulled_in.contains(name)))
+            .map(|it| short(&it).to_owned())
+            .collect()
+    }
+
     pub fn nodes(&self, is_meant: impl Fn(&UnitOnHost) -> bool) -> Vec<String> {
         self.hosts.iter().filter(|it| is_meant(it)).map(|it| it.node.clone()).collect()
     }
@@ -51,6 +59,8 @@ pub(super) struct Survey {
     pub service: Unit,
     pub sockets: Vec<Unit>,
     pub wrappers: Vec<Unit>,
+    /// Of a timer.
+    pub job: Option<Unit>,
 }
 
 impl Survey {
@@ -86,7 +96,9 @@ impl Survey {
         }
         sockets.extend(service.all(|it| &it.sockets));
         wrappers.extend(service.all(|it| &it.wrappers));
+        let job = service.details().find_map(|it| it.job.clone());
         Ok(Survey {
+            job: job.as_ref().map(&mut inspect).transpose()?,
             unavailable: report.unavailable,
             prefix,
             sockets: sockets.iter().map(&mut inspect).collect::<Result<_, _>>()?,
@@ -100,12 +112,17 @@ impl Survey {
         self.sockets.iter().chain([&self.service])
     }
 
+    pub fn runs_on(&self, node: &String) -> bool {
+        self.units().all(|it| it.nodes(|it| it.active).contains(node))
+    }
+
     pub fn needs(&self) -> UnitNeeds {
         let longest = |of: fn(&UnitDetails) -> u64| self.service.details().map(of).max().unwrap_or(0);
         UnitNeeds {
             start_timeout_s: longest(|it| it.start_timeout_s),
             stop_timeout_s: longest(|it| it.stop_timeout_s),
             sockets: self.sockets.iter().map(|it| it.name.clone()).collect(),
+            has_members: false,
         }
     }
 
@@ -120,14 +137,17 @@ impl Survey {
         self.units().flat_map(|it| by_text(&it.hosts, of_host)).collect()
     }
 
-    pub fn warnings(&self, nodes: &[String], has_check: bool) -> Vec<String> {
+    /// `group` has the surveys of all units that are added together.
+    pub fn warnings(&self, nodes: &[String], has_check: bool, group: &[&Survey]) -> Vec<String> {
         let Unit { name, hosts } = &self.service;
         let is_unknown =
             |node: &&String| self.unavailable.is_none() && hosts.iter().all(|it| it.node != **node);
         let unknown = nodes.iter().filter(is_unknown).map(|node| {
             format!("{node} is not a known host, and was not checked: stop and disable {name} there")
         });
-        let is_handled = |other: &str| self.units().chain(&self.wrappers).any(|it| it.name == short(other));
+        let is_handled = |other: &str| {
+            group.iter().flat_map(|it| it.units().chain(&it.wrappers)).any(|it| it.name == short(other))
+        };
         let of_host = |host: &UnitOnHost| {
             let Some(details) = &host.details else {
                 return vec![format!(
@@ -143,7 +163,18 @@ impl Survey {
             // a running copy shows best where the service lives
             let risk =
                 details.stop_risk.as_ref().filter(|_| host.active || hosts.iter().all(|it| !it.active));
-            starters.chain(blind).chain(risk.map(|it| format!("{name} {it}"))).collect()
+            let repeats = details.persistent.then(|| {
+                format!("{name} has Persistent=true, and each host has its own record of runs, so a move can repeat a run")
+            });
+            let is_old = details.job.is_none() && name.ends_with(".timer");
+            let is_old =
+                is_old.then(|| format!("the stop of {name} covers its job only from release 0.6.0 on"));
+            starters
+                .chain(repeats)
+                .chain(is_old)
+                .chain(blind)
+                .chain(risk.map(|it| format!("{name} {it}")))
+                .collect()
         };
         unknown.chain(by_text(hosts, of_host)).collect()
     }

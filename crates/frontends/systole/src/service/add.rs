@@ -13,11 +13,12 @@ use view::why::Readiness;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120 --check http://localhost/\n  systole service add postfix --dry-run\n  systole service add shop --node node2    keep the copy on node2, and stop the others\n\nExits with 0 when the service is up, 1 if it was refused or did not start, and 124 after a timeout."
+    after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120 --check http://localhost/\n  systole service add postfix --dry-run\n  systole service add shop shop-worker srv-shop.mount    one group\n  systole service add shop --node node2    keep the copy on node2, and stop the others\n\nExits with 0 when the service is up, 1 if it was refused or did not start, and 124 after a timeout."
 )]
 pub struct Add {
-    /// The unit; it must be installed on every node
-    unit: String,
+    /// The units, which must be installed on every node. The first that is not a mount gives the service its name and gets the check
+    #[arg(required = true, value_name = "UNIT")]
+    units: Vec<String>,
     /// A free address that moves with the service; the prefix length is optional
     #[arg(long, value_name = "ADDRESS[/PREFIX]")]
     ip: Option<String>,
@@ -42,21 +43,47 @@ pub struct Add {
     /// Check the hosts and show the preview, without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask before copies are stopped, or about local data
+    /// Do not ask before copies are stopped, or about local data; include no further units
     #[arg(short, long)]
     yes: bool,
 }
 
 impl Add {
+    fn unit(&self) -> &String {
+        self.units.iter().find(|it| !it.ends_with(".mount")).unwrap_or(&self.units[0])
+    }
+
+    /// At a terminal, it offers the units that the given ones pull in.
+    fn plan(&self, session: &mut Session, configuration: &Configuration) -> Result<Plan, Problem> {
+        let mut others = Vec::from_iter(self.units.iter().filter(|it| *it != self.unit()).cloned());
+        let mut plan = |others: &[String]| {
+            commands::service::plan_with_members(
+                Some(session.client()?),
+                configuration,
+                &self.answers(),
+                others,
+            )
+        };
+        let first = plan(&others)?;
+        let (count, asks) = (others.len(), !self.yes && !self.dry_run && std::io::stdin().is_terminal());
+        let is_wanted = |unit: &&String| {
+            asks && crate::trial::agrees(&format!(
+                "{} pulls in {unit}. Include it, so that it moves with the service?",
+                first.id
+            ))
+        };
+        others.extend(first.offers.iter().filter(is_wanted).cloned());
+        if others.len() == count { Ok(first) } else { plan(&others) }
+    }
+
     fn answers(&self) -> Vec<Pair> {
         let ip = self.ip.as_deref().unwrap_or_default();
         let (address, prefix) = ip.split_once('/').unwrap_or((ip, ""));
-        let own = change::configuration::sanitized(&self.unit.trim_end_matches(".service").replace('@', "-"));
-        let own = if own.starts_with(char::is_alphabetic) { own } else { format!("service-{own}") };
+        let own = commands::service::default_id(self.unit());
         let (id, node) = (self.name.as_deref().unwrap_or(&own), self.node.as_deref().unwrap_or_default());
         let all = [
             ("id", id),
-            ("unit", &self.unit),
+            ("unit", self.unit()),
             ("ip", address),
             ("cidr_netmask", prefix),
             ("gateway", self.gateway.as_deref().unwrap_or_default()),
@@ -72,17 +99,16 @@ pub(super) fn add(arguments: &Add) -> Result<(), Problem> {
     let mut session = Session::open(None)?;
     let unchanged = |problem: Problem| problem.followed_by("Nothing was changed.");
     let configuration = Configuration::new(session.cib()?);
-    let plan = commands::service::plan(Some(session.client()?), &configuration, &arguments.answers())
-        .map_err(unchanged)?;
+    let plan = arguments.plan(&mut session, &configuration).map_err(unchanged)?;
     if let Some(reason) = &plan.unchecked {
         return Err(unchanged(Problem::new(exit::ERROR, format!("the hosts cannot be checked: {reason}"))));
     }
-    if arguments.unit.starts_with("postgresql") {
+    if arguments.unit().starts_with("postgresql") {
         eprintln!(
             "Note: this runs one server at a time. For replicated copies, use 'systole database add postgresql'."
         );
     }
-    let mut watch = super::watch(&mut session, arguments.timeout);
+    let mut watch = crate::steps::watch(&mut session, arguments.timeout);
     let tried = plan.try_out(&mut watch).map_err(unchanged)?;
     plan.warnings.iter().chain(&tried).for_each(|text| eprintln!("Warning: {}", commands::plain(text)));
     let mut lines = String::from_iter(plan.host_steps().iter().map(|line| format!("  {line}\n")));
@@ -118,8 +144,10 @@ fn forecast(
 ) -> Result<Preview, Problem> {
     let mut trial = commands::trial::of_cluster(session.client()?, configuration.document.clone())?;
     plan.edit(&mut configuration)?;
-    let sockets = commands::service::parts(&configuration, &plan.id, "socket");
-    let sockets = Vec::from_iter(sockets.into_iter().map(|it| configuration.id(it).to_owned()));
+    let mut kept = commands::service::members_of(&configuration, &plan.id);
+    kept.retain(|it| plan.keeps(&configuration.agent(*it).kind));
+    kept.extend(commands::service::parts(&configuration, &plan.id, "socket"));
+    let kept = Vec::from_iter(kept.into_iter().map(|it| configuration.id(it).to_owned()));
     trial.replace(configuration.document);
     let mut preview = trial.finish();
     // the hosts have just confirmed the unit
@@ -141,13 +169,13 @@ fn forecast(
                 plan.id
             ));
         }
-        preview.services.retain(|it| it.resource != plan.id && !sockets.contains(&it.resource));
+        preview.services.retain(|it| it.resource != plan.id && !kept.contains(&it.resource));
     }
     Ok(preview)
 }
 
 /// Waits for the service, and says where it runs and where it could.
-fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
+pub(super) fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
     let now = watch.idle()?;
     let configuration = &now.configuration;
     let top = configuration.resource(id).map(|it| configuration.container(it).unwrap_or(it));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use change::Configuration;
 use change::unit_settings::CHECK;
-use commands::service::{gateway_of, parts};
+use commands::service::{gateway_of, members_of, parts};
 use commands::{Problem, Session, health};
 use serde_json::{Value, json};
 
@@ -24,7 +24,7 @@ pub(super) fn list(format: &Format) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Addresses, gateways and sockets are a part of their service's row.
+/// Addresses, gateways, sockets and further units are a part of their service's row.
 fn rows(session: &mut Session) -> Result<Vec<Value>, Problem> {
     let configuration = Configuration::new(session.cib()?);
     let (mut rows, mut included) = (Vec::new(), BTreeSet::new());
@@ -36,6 +36,8 @@ fn rows(session: &mut Session) -> Result<Vec<Value>, Problem> {
         );
         let gateway = address.first().and_then(|it| gateway_of(&configuration, configuration.id(*it)));
         included.extend(gateway.map(|it| configuration.id(it)));
+        let members = members_of(&configuration, &service.id);
+        included.extend(members.iter().map(|it| configuration.id(*it)));
         let row = json!({
             "name": service.id,
             "agent": (configuration.name(resource) == "primitive").then(|| configuration.agent(resource).to_string()),
@@ -44,6 +46,7 @@ fn rows(session: &mut Session) -> Result<Vec<Value>, Problem> {
             "address": configuration.parameter(*address.first().unwrap_or(&resource), "ip"),
             "gateway": gateway.and_then(|it| configuration.parameter(it, "host_list")),
             "sockets": Vec::from_iter(sockets.iter().map(|it| configuration.agent(*it).kind)),
+            "units": Vec::from_iter(members.iter().map(|it| configuration.agent(*it).kind)),
             "check": configuration.meta(resource, CHECK),
         });
         rows.push((service.id, row));
@@ -60,7 +63,11 @@ fn cell(value: &Value) -> String {
 }
 
 fn print(rows: &[Value]) {
-    let cells = rows.iter().map(|row| COLUMNS.map(|it| cell(&row[it])));
+    let text = |row: &Value, column: &str| match cell(&row["units"]) {
+        units if column == "agent" && units != "-" => format!("{},{units}", cell(&row[column])),
+        _ => cell(&row[column]),
+    };
+    let cells = rows.iter().map(|row| COLUMNS.map(|it| text(row, it)));
     let lines = Vec::from_iter([COLUMNS.map(str::to_uppercase)].into_iter().chain(cells));
     let widths = Vec::from_iter(
         (0..COLUMNS.len()).map(|at| lines.iter().map(|it| it[at].chars().count()).max().unwrap_or(0)),

@@ -34,7 +34,7 @@ pub struct Remove {
     _options: trial::Options,
 }
 
-fn find(configuration: &Configuration, name: &str) -> Result<xml::NodeId, Problem> {
+pub(super) fn find(configuration: &Configuration, name: &str) -> Result<xml::NodeId, Problem> {
     let is_service = |it: &xml::NodeId| !configuration.is_fence_device(*it) && !configuration.has_node(name);
     let unknown = || {
         Problem::new(exit::NO_SUCH, format!("there is no service '{name}': 'systole service list' shows all"))
@@ -84,7 +84,7 @@ impl Remove {
         };
         let edit = |it: &mut Configuration| Ok(change::apply(it, &change, false)?);
         let (removal, mut watch) =
-            (Removal::of(&configuration, edit)?, super::watch(&mut session, self.timeout));
+            (Removal::of(&configuration, edit)?, crate::steps::watch(&mut session, self.timeout));
         removal.carry_out(&mut watch, "systole", edit)?;
         println!("Stopped and removed: {}.", removal.ids().join(", "));
         removal.leftovers(&mut watch).iter().for_each(|line| println!("{}", commands::plain(line)));

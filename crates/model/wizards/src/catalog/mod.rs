@@ -9,7 +9,7 @@ mod service;
 mod storage;
 
 pub use replicated::{DatabaseParts, database_parts, only_on};
-pub use service::{SERVICE, UnitNeeds, gateway_id, gateway_parts, service_parts};
+pub use service::{SERVICE, UnitNeeds, gateway_id, gateway_parts, service_parts, service_settings};
 
 use crate::Wizard;
 

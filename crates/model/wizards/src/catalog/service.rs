@@ -2,7 +2,7 @@
 
 use change::Change;
 use change::client_link::{Follows, GATEWAY_PREFIX};
-use change::unit_settings::{CHECK, CHECK_INTERVAL, GUARD};
+use change::unit_settings::{CHECK, CHECK_INTERVAL, GUARD, JOB_WAIT};
 
 use crate::parts::{ID, IP, NETMASK, address, optional, pairs, primitive, required};
 use crate::{Answers, Category, Kind, Wizard};
@@ -60,24 +60,34 @@ pub static SERVICE: Wizard = Wizard {
 /// The shortest timeout of a unit's operations, in seconds, as in `pcs`.
 const MIN_TIMEOUT: u64 = 100;
 
+/// How long the stop of a timer waits for its job, and the time that it has afterwards to stop the job, in seconds.
+const JOB_TIMES: [u64; 2] = [300, 120];
+
 /// What the hosts have reported about the unit.
 #[derive(Debug, Default)]
 pub struct UnitNeeds {
     pub start_timeout_s: u64,
     pub stop_timeout_s: u64,
     pub sockets: Vec<String>,
+    /// Further units will join its group.
+    pub has_members: bool,
+}
+
+/// Gives a service or its group the recommended settings.
+pub fn service_settings(resource: &str) -> Change {
+    Change::SetMeta { resource: resource.to_owned(), values: pairs(&SETTINGS) }
 }
 
 /// The changes for the address and its group, and those for the units. The first can be made without the second.
 pub fn service_parts(answers: &Answers, needs: &UnitNeeds) -> (Vec<Change>, Vec<Change>) {
     let (id, group) = (answers.get("id"), format!("{}-group", answers.get("id")));
+    let has_job = [".timer", ".path"].iter().any(|it| answers.get("unit").ends_with(it));
+    let stop_timeout_s = if has_job { JOB_TIMES.iter().sum() } else { needs.stop_timeout_s };
     let [start, stop, monitor] =
-        [needs.start_timeout_s, needs.stop_timeout_s, 0].map(|it| format!("{}s", it.max(MIN_TIMEOUT)));
+        [needs.start_timeout_s, stop_timeout_s, 0].map(|it| format!("{}s", it.max(MIN_TIMEOUT)));
     let unit = |id: &str, name: &str, interval: &str| {
         primitive(id, &format!("systemd:{name}")).times(&start, &stop, interval, &monitor).meta(GUARD, "true")
     };
-    let settings =
-        |resource: &str| Change::SetMeta { resource: resource.to_owned(), values: pairs(&SETTINGS) };
     let join =
         |member: &str| Change::Group { id: group.clone(), members: vec![member.to_owned()], beside: None };
     let mut units = Vec::new();
@@ -88,18 +98,19 @@ pub fn service_parts(answers: &Answers, needs: &UnitNeeds) -> (Vec<Change>, Vec<
     }
     let interval = if answers.has("check") { CHECK_INTERVAL } else { "10s" };
     let service = unit(id, answers.get("unit").trim_end_matches(".service"), interval);
+    let service = if has_job { service.meta(JOB_WAIT, &format!("{}s", JOB_TIMES[0])) } else { service };
     units.push(
         if answers.has("check") { service.meta(CHECK, answers.get("check")) } else { service }.change(),
     );
-    let has_group = answers.has("ip") || !needs.sockets.is_empty();
+    let has_group = answers.has("ip") || !needs.sockets.is_empty() || needs.has_members;
     units.extend(has_group.then(|| join(id)));
     if !answers.has("ip") {
-        units.push(settings(if has_group { &group } else { id }));
+        units.push(service_settings(if has_group { &group } else { id }));
         return (Vec::new(), units);
     }
     let first = format!("{id}-address");
     let rule = Change::AddNetworkRule { address: first.clone(), follows: Follows::Link };
-    (vec![address(&first, answers).change(), join(&first), settings(&group), rule], units)
+    (vec![address(&first, answers).change(), join(&first), service_settings(&group), rule], units)
 }
 
 /// The id of the ping resource for an address resource.

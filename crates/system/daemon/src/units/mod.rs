@@ -7,6 +7,7 @@ mod last_copy;
 mod moved;
 mod operations;
 mod state;
+mod timer_jobs;
 mod tls;
 mod upgrades;
 

@@ -167,7 +167,7 @@ impl Units {
     }
 
     async fn stop(&self, run: &Run, operation: impl Future<Output = Outcome>) -> Outcome {
-        let id = cib::base_name(&run.resource);
+        let (id, began) = (cib::base_name(&run.resource), Instant::now());
         self.upgrades.cancel(id).await;
         self.states.change(id, |it| it.is_monitored = false);
         let state = self.states.get(id);
@@ -182,7 +182,8 @@ impl Units {
             self.warn(format!("{id} was killed: {}", outcome.stderr));
         }
         self.forget(run);
-        outcome
+        let failure = if is_ok(&outcome) { self.end_job(run, began).await } else { None };
+        Outcome { executed: began.elapsed(), ..failure.unwrap_or(outcome) }
     }
 
     fn forget(&self, run: &Run) {

@@ -86,7 +86,16 @@ fn details(unit: &Unit) -> io::Result<UnitDetails> {
         starters: unit.starters()?,
         guarded: Guards::system().holds(unit.name()),
         needs_check: fault.as_ref().map_or(unit.is_oneshot(), |it| *it == Fault::Untracked),
-        fault: fault.map(|it| format!("{}; {}", it.text(), it.fix())),
+        fault: fault.map(|it| format!("{}; {}", it.text(), it.fix())).or_else(|| {
+            let text = "is mounted at boot or on access; give its line in /etc/fstab the option noauto, and no automount";
+            unit.is_mounted_at_boot().then(|| text.to_owned())
+        }),
+        pulled_in: names(unit.pulled_in(&|_| false)?),
+        needed_by: unit.needed_by(),
+        after: unit.list("After"),
+        stops_with: unit.stops_with(),
+        job: unit.job(),
+        persistent: unit.get("Persistent") == "yes",
         start_timeout_s,
         stop_timeout_s,
         stop_risk: unit.stop_risk(None),
