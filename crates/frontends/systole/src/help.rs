@@ -3,13 +3,12 @@
 use clap::{Arg, ArgAction, Command};
 
 /// What `systole --help` shows: one screen.
-const QUESTIONS: [(&str, &str); 13] = [
+const QUESTIONS: [(&str, &str); 12] = [
     ("status", "What runs where, and is anything wrong?"),
     ("why", "Why does this service run there, or not at all?"),
     ("incidents", "What happened last night, and how long was the outage?"),
     ("doctor", "What will go wrong at the next failure?"),
-    ("service", "How do I add, move or remove a service?"),
-    ("database", "How do I replicate PostgreSQL, and are its copies current?"),
+    ("service", "How do I add or move a service? ('database' for PostgreSQL)"),
     ("resource", "How do I stop, start or clean up a resource?"),
     ("drain", "How do I take a node out safely? ('undrain' puts it back)"),
     ("roll", "How do I update and reboot all nodes?"),
@@ -33,7 +32,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
         &["service", "database", "resource", "node", "maintenance", "roll", "drain", "undrain"],
     ),
     ("Configuration", &["pcs", "crm", "apply", "history", "diff", "undo"]),
-    ("Setup", &["demo", "cluster", "fence", "host", "adopt", "backup", "restore"]),
+    ("Setup", &["demo", "cluster", "fence", "notify", "host", "adopt", "backup", "restore"]),
     ("Analysis", &["survive", "simulate", "replay", "metrics"]),
     ("Daemons", &["daemon", "remote", "bus"]),
 ];

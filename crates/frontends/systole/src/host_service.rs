@@ -92,7 +92,9 @@ pub fn run(arguments: Arguments) -> ExitCode {
     let done = match arguments.command.unwrap_or(Command::Status) {
         Command::Serve { port } => {
             host::service::log_to_stderr();
-            host::service::run(&places, port).map_err(Into::into)
+            crate::notify::watch(places.clone())
+                .and_then(|()| host::service::run(&places, port))
+                .map_err(Into::into)
         }
         Command::Invite { lifetime } => {
             start_service();

@@ -27,6 +27,7 @@ mod maintenance;
 mod man_pages;
 mod metrics;
 mod node;
+mod notify;
 mod reference;
 mod rehearsal;
 mod remote;
@@ -133,6 +134,10 @@ enum Command {
         after_help = "Examples:\n  systole database add postgresql --ip 192.168.0.120\n  systole database status"
     )]
     Database(database::Command),
+    /// Send mail or call a webhook when a service is in trouble
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  systole notify add ops@example.com\n  systole notify test")]
+    Notify(notify::Command),
     /// Update and reboot all nodes in turn, or run a failover drill
     Roll(roll::Arguments),
     /// Move all services off a node, if that is safe
@@ -203,6 +208,7 @@ impl Command {
             Command::Cluster(_) | Command::Restore(_) => Effect::ChangesHostByPlan,
             Command::Service(command) => command.effect(),
             Command::Database(command) => command.effect(),
+            Command::Notify(command) => command.effect(),
             Command::Roll(_) | Command::Drain(_) | Command::Undrain(_) => Effect::StartsOrStopsNodes,
             Command::Host(arguments) => arguments.effect(),
             Command::Verify(arguments) => arguments.effect(),
@@ -320,6 +326,7 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
         Command::Maintenance(command) => maintenance::run(&command),
         Command::Service(command) => service::run(&command),
         Command::Database(command) => database::run(&command),
+        Command::Notify(command) => notify::run(&command),
         Command::Roll(arguments) => roll::run(&arguments),
         Command::Drain(arguments) => drain::drain(&arguments),
         Command::Undrain(arguments) => drain::undrain(&arguments),

@@ -1,6 +1,7 @@
 //! An administrator's acceptance test: the faults of `acceptance/table` on the clusters of Getting started, under the random test's
 //! observer and grader. `docs/internals/acceptance-test.md` describes it.
 
+mod messages;
 mod outcomes;
 mod play;
 mod table;
@@ -114,9 +115,11 @@ impl Group {
         let known = read("known-faults.list", KnownFaults::parse)?;
         let (mut record, mut total) = (Record::new(&self.name, Manager::Systole), Grades::default());
         let mut differences = Vec::new();
+        let inbox = messages::Inbox::open(driver.cluster, &driver.nodes)?;
         for (index, row) in rows.iter().enumerate() {
             println!("row {}", row.name);
             let (played, mut grades) = play::play(driver, row, folder)?;
+            inbox.judge(driver, played.period, &mut grades)?;
             record.steps.push(played);
             record.truth = driver.observer.truth().clone();
             files.update(driver, driver.cluster.hosts_as()?)?;

@@ -1,0 +1,155 @@
+//! The messages of `systole notify` for a row, as a mail server and a webhook on the cluster's network receive them.
+
+use std::io;
+use std::path::PathBuf;
+use std::process::Child;
+use std::time::Duration;
+
+use grader::{Check, Grades, Service, Span, Truth};
+use serde_json::Value;
+use test_support::hosts::Containers;
+
+use super::outcomes::SERVER;
+use crate::cluster::{Cluster, HERE};
+use crate::random_test::driver::Driver;
+use crate::random_test::now;
+
+/// For an outage, with the one that ends it.
+const MOST: usize = 3;
+
+/// The end of an incident is announced later if its cause has come back.
+const PATIENCE: Duration = Duration::from_secs(240);
+
+/// A message may say that the service is down for so long after its return, in milliseconds.
+const LAG: u64 = 15_000;
+
+/// A shorter gap in the client's answers can pass unnoticed, in milliseconds.
+const NOTICEABLE: u64 = 12_000;
+
+pub struct Inbox {
+    server: Child,
+    shared: PathBuf,
+}
+
+/// One webhook call.
+#[derive(Debug)]
+struct Call {
+    time: u64,
+    event: String,
+    nodes: Vec<String>,
+    text: String,
+}
+
+impl Inbox {
+    /// Starts the servers, and adds them as receivers.
+    pub fn open(cluster: &Cluster, nodes: &[String]) -> io::Result<Inbox> {
+        let lan = cluster.hosts_as::<Containers>()?.lan();
+        let server = cluster
+            .shell(
+                HERE,
+                &format!("exec ip netns exec {lan} \"$TESTS/agents/inbox\" 192.168.0.1 \"$SHARED\""),
+            )?
+            .spawn()?;
+        let inbox = Inbox { server, shared: cluster.run(HERE, "pwd")?.trim().into() };
+        nodes
+            .iter()
+            .try_for_each(|it| cluster.run(it, "install_agent sendmail /usr/sbin/sendmail").map(drop))?;
+        cluster.run(&nodes[0], "systole notify add ops@example.com; systole notify add http://192.168.0.1:8025/hook; await systole notify test")?;
+        Ok(inbox)
+    }
+
+    fn lines(&self, name: &str, since: u64) -> Vec<Value> {
+        let text = std::fs::read_to_string(self.shared.join(name)).unwrap_or_default();
+        let all = text.lines().filter_map(|it| serde_json::from_str::<Value>(it).ok());
+        all.filter(|it| {
+            it["received"].as_u64() >= Some(since) && !it["text"].to_string().contains("Test message")
+        })
+        .collect()
+    }
+
+    fn calls(&self, since: u64) -> Vec<Call> {
+        let text = |it: &Value| it.as_str().unwrap_or_default().to_owned();
+        let call = |it: Value| Call {
+            time: it["received"].as_u64().unwrap_or_default(),
+            event: text(&it["event"]),
+            nodes: it["services"][0]["nodes"].as_array().into_iter().flatten().map(text).collect(),
+            text: text(&it["text"]),
+        };
+        self.lines("webhook", since).into_iter().map(call).collect()
+    }
+
+    /// Call it after the repair. It waits for the end of the row's incident.
+    pub fn judge(&self, driver: &mut Driver<'_>, row: Span, grades: &mut Grades) -> io::Result<()> {
+        let truth = driver.observer.truth().clone();
+        let outage = outage(&truth, row);
+        let is_complete = |_: &mut Driver<'_>| {
+            let calls = self.calls(row.from);
+            let has_ended =
+                calls.last().map_or(outage.is_none(), |it| matches!(&*it.event, "resolved" | "restarted"));
+            has_ended && self.lines("mail", row.from).len() >= calls.len()
+        };
+        let is_complete = driver.wait(PATIENCE, is_complete)?;
+        // a restart has no second message, and the next row must not fall into its incident
+        if self.calls(row.from).last().is_some_and(|it| it.event == "restarted") {
+            driver.wait(Duration::from_secs(25), |_| false)?;
+        }
+        let (calls, mails) = (self.calls(row.from), self.lines("mail", row.from));
+        calls.iter().for_each(|it| {
+            println!("  message after {} s: {}", (it.time - row.from) / 1000, it.text.replace('\n', " "))
+        });
+        let truth = driver.observer.truth().clone();
+        let mut faults = Vec::from_iter(
+            calls
+                .iter()
+                .filter(|it| !is_true(it, &truth, Span::new(row.from, now())))
+                .map(|it| format!("the message is false: {it:?}")),
+        );
+        faults.extend((!is_complete).then(|| {
+            format!("{} mails and these calls do not report an outage and its end: {calls:?}", mails.len())
+        }));
+        let count = calls.iter().filter(|it| it.time >= outage.unwrap_or(row.from)).count();
+        faults.extend((count > MOST).then(|| format!("there were {count} messages")));
+        let is_mailed = |call: &&Call| {
+            mails.iter().any(|it| it["text"].as_str().is_some_and(|it| it.contains(&call.text)))
+        };
+        faults.extend(calls.iter().find(|it| !is_mailed(it)).map(|it| format!("no mail says: {}", it.text)));
+        grades.judge(Check::WrongOutcome, faults.into_iter().next().map(|it| format!("notifications: {it}")));
+        Ok(())
+    }
+}
+
+impl Drop for Inbox {
+    fn drop(&mut self) {
+        let _ = self.server.kill();
+        let _ = self.server.wait();
+    }
+}
+
+/// The beginning of the first outage: a stop of the server that is no package upgrade, or a long time without an answer.
+fn outage(truth: &Truth, row: Span) -> Option<u64> {
+    let service = truth.service(SERVER)?;
+    let is_planned =
+        truth.faults.iter().any(|it| it.kind == grader::Kind::ServiceUpgrade && it.span.overlaps(row));
+    let unserved = service.unserved.iter().copied().filter(|it| it.overlaps(row) && it.length() > NOTICEABLE);
+    service.down(row).into_iter().chain(unserved).map(|it| it.from).min().filter(|_| !is_planned)
+}
+
+fn is_true(call: &Call, truth: &Truth, row: Span) -> bool {
+    let Some(service) = truth.service(SERVER) else { return false };
+    let lately = Span::new(call.time.saturating_sub(LAG), call.time);
+    let was_out = |period: Span| {
+        !service.down(period).is_empty() || service.unserved.iter().any(|it| it.overlaps(period))
+    };
+    let ran =
+        |node: &String| Service::serving(service).any(|it| it.host == *node && it.span.overlaps(lately));
+    let runs_there = !call.nodes.is_empty() && call.nodes.iter().all(ran);
+    let so_far = Span::new(row.from, call.time);
+    call.text.contains(SERVER)
+        && match &*call.event {
+            "down" => was_out(lately),
+            "moved" | "restarted" => runs_there && was_out(so_far),
+            "unknown" => truth.faults.iter().any(|it| it.span.overlaps(lately)),
+            "no-failover" => runs_there && truth.faults.iter().any(|it| it.span.overlaps(lately)),
+            _ => runs_there,
+        }
+}

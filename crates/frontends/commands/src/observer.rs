@@ -1,0 +1,262 @@
+//! The assessment of `status`, in the terms in which `systole notify` decides on its messages.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use change::Configuration;
+use client::Client;
+use host::notify::incidents::{Condition, Nodes, Observed, Trouble};
+use host::notify::{Observer, Quality, View};
+use view::findings::{self, Problem};
+use view::health::{Health, Service, State};
+use view::why::{Cause, Manager, NodeTrouble, Readiness};
+
+use crate::clock;
+
+/// For each answer of the daemon.
+const TIMEOUT: Duration = Duration::from_secs(8);
+
+/// A move within this time after a change of the configuration or other planned work counts as intended.
+const AFTER_WORK: Duration = Duration::from_secs(300);
+
+/// A restart of the daemon is not worth a message.
+const GRACE: Duration = Duration::from_secs(30);
+
+/// A node that is seen online so many seconds after its fencing has come back.
+const REBOOT: i64 = 10;
+
+/// Watches the cluster through this host's daemon.
+#[derive(Default)]
+pub struct Local {
+    version: Option<(u64, u64)>,
+    worked: Option<Instant>,
+    silent_since: Option<Instant>,
+    /// When each node was last seen online, in epoch seconds.
+    online: BTreeMap<String, i64>,
+}
+
+fn connect() -> Option<Client> {
+    let mut client = Client::connect_once(Client::default_socket()).ok()?;
+    client.set_timeout(TIMEOUT);
+    Some(client)
+}
+
+/// Whether the cluster should be running here.
+fn is_wanted() -> bool {
+    let state = |unit| platform::unit::show(unit, "ActiveState").ok()?.remove("ActiveState");
+    matches!(state("pacemaker.service").as_deref(), Some("active" | "failed"))
+        || state("corosync.service").as_deref() == Some("failed")
+}
+
+impl Observer for Local {
+    fn quality(&mut self) -> Quality {
+        let Some(status) = connect().and_then(|mut it| it.status().ok()) else {
+            let is_late = self.silent_since.get_or_insert_with(Instant::now).elapsed() > GRACE;
+            // under Pacemaker, there is no socket
+            return if is_late && !crate::pacemaker::is_running() && is_wanted() {
+                Quality::Blind
+            } else {
+                Quality::Stopped
+            };
+        };
+        self.silent_since = None;
+        let online = status.members.iter().filter(|it| it.online);
+        self.online.extend(online.map(|it| (it.name.clone(), clock::now().timestamp())));
+        let version = (status.version.admin_epoch, status.version.epoch);
+        if self.version.replace(version).is_some_and(|it| it != version) {
+            self.worked = Some(Instant::now());
+        }
+        match &*status.state {
+            _ if status.stale.is_some() => Quality::Blind,
+            "offline" | "starting" | "leaving" => Quality::Stopped,
+            "failed" => Quality::Blind,
+            _ if status.quorate => Quality::Full,
+            _ => Quality::NoQuorum,
+        }
+    }
+
+    fn view(&mut self) -> Option<View> {
+        let mut client = connect()?;
+        let live = client.status_with_checks().ok()?;
+        let configuration =
+            Configuration::new(xml::Document::parse(&client.cib(&api::CibQuery::default()).ok()?).ok()?);
+        let (cib, now) = (cib::Cib::from_document(&configuration.document).0, clock::now().into());
+        let health =
+            view::health::assess(&cib, now, &crate::health::facts(&configuration, &cib, Some(&live)));
+        let problems = findings::problems(findings::Cluster {
+            configuration: &configuration,
+            cib: &cib,
+            health: &health,
+            now,
+            has_status: true,
+        });
+        let scene = Scene { health: &health, problems: &problems, live: &live };
+        let mut nodes = scene.nodes(&self.online);
+        let is_out = |it: &view::health::Finding| {
+            matches!(it.cause, Cause::Node { .. })
+                && it.cause.node().is_some_and(|it| !nodes.faults.contains_key(it))
+        };
+        if health.wished.iter().chain(&health.problems).any(is_out) {
+            self.worked = Some(Instant::now());
+        }
+        nodes.has_planned_work = self.worked.is_some_and(|it| it.elapsed() < AFTER_WORK);
+        let mut tops: BTreeMap<&str, Vec<&Service>> = BTreeMap::new();
+        // the ping of `service add --gateway` serves nobody
+        for service in health.services.iter().filter(|it| !it.top.ends_with("-gateway-clone")) {
+            tops.entry(&service.top).or_default().push(service);
+        }
+        let services = tops.iter().map(|(top, members)| scene.service(top, members, &nodes)).collect();
+        Some(View { services, nodes })
+    }
+}
+
+struct Scene<'a> {
+    health: &'a Health,
+    problems: &'a [Problem],
+    live: &'a api::Status,
+}
+
+fn plain(text: &str) -> String {
+    crate::plain(text).into_owned()
+}
+
+impl Scene<'_> {
+    fn trouble(&self, problem: &Problem) -> Trouble {
+        let root = &problem.root;
+        let node = root.node.as_deref().unwrap_or_default();
+        let kind = match &root.cause {
+            Some(cause) if cause.is_failure() => "failure".to_owned(),
+            Some(Cause::Host { issue, .. }) => format!("{} {node}", issue.kind),
+            _ => format!("node {node}"),
+        };
+        let others = if problem.also_on.is_empty() || problem.names_its_nodes() {
+            String::new()
+        } else {
+            format!(" (also on {})", problem.also_on.join(", "))
+        };
+        let advice =
+            root.caution.iter().cloned().chain([root.risk.label(&root.remedy.command(Manager::Systole))]);
+        Trouble {
+            key: kind,
+            text: plain(&format!("{}{others}", root.what)),
+            advice: plain(&Vec::from_iter(advice).join("; ")),
+        }
+    }
+
+    fn nodes(&self, online: &BTreeMap<String, i64>) -> Nodes {
+        let mut nodes = Nodes::default();
+        let mut fencings =
+            Vec::from_iter(self.live.fencing.iter().filter(|it| it.state == "done" && it.action != "on"));
+        fencings.sort_by_key(|it| it.at_ms);
+        // a fencing without a cause was asked for, as by a test
+        for (it, cause) in fencings.into_iter().filter_map(|it| Some((it, it.cause.as_ref()?))) {
+            let node = &it.target;
+            let advice =
+                format!("check {node}, and start it if it is off; 'systole incidents' has the details");
+            let trouble = Trouble {
+                key: format!("node {node}"),
+                text: plain(&format!("{node} was fenced ({cause})")),
+                advice,
+            };
+            let has_returned = online.get(node).is_some_and(|seen| *seen > it.at + REBOOT);
+            if !has_returned && self.live.members.iter().any(|member| member.name == *node && !member.online)
+            {
+                nodes.faults.insert(node.clone(), trouble.clone());
+            }
+            nodes.fencings.insert(node.clone(), (it.at, trouble));
+        }
+        // a failure is cleaned up long after it is over, and a difference in a file moves nothing
+        let is_fault = |it: &Cause| match it {
+            Cause::Host { issue, .. } => ["carrier", "gateway"].contains(&&*issue.kind),
+            other => other.is_fault() && !other.is_failure(),
+        };
+        for problem in self.problems.iter().filter(|it| it.root.cause.as_ref().is_some_and(is_fault)) {
+            for node in problem.root.node.iter().chain(&problem.also_on) {
+                nodes.faults.entry(node.clone()).or_insert_with(|| self.trouble(problem));
+            }
+        }
+        nodes
+    }
+
+    fn last_failure(&self, members: &[&Service]) -> Option<(i64, Trouble)> {
+        let own = self.health.fail_counts.iter().filter(|it| {
+            it.count > 0 && members.iter().any(|member| member.id == cib::base_name(&it.resource))
+        });
+        let last = own.max_by_key(|it| it.last_failure)?;
+        let (id, node) = (cib::base_name(&last.resource), &last.node);
+        let mut causes =
+            members.iter().flat_map(|it| &it.obstacles).map(|it| &it.cause).filter(|it| it.is_failure());
+        let text = causes.next().map_or_else(|| format!("{id} failed on {node}"), Cause::sentence);
+        let advice =
+            format!("'systole incidents' shows why; after the repair, run 'pcs resource cleanup {id}'");
+        Some((last.last_failure?, Trouble { key: "failure".to_owned(), text: plain(&text), advice }))
+    }
+
+    fn service(&self, top: &str, members: &[&Service], nodes: &Nodes) -> Observed {
+        let down = Vec::from_iter(
+            members.iter().filter(|it| it.is_down()).flat_map(|it| &it.obstacles).map(|it| &it.cause),
+        );
+        let blocked = members.iter().filter(|it| matches!(it.failover, Readiness::Blocked(_)));
+        let blocked = Vec::from_iter(blocked.flat_map(|it| it.failover.obstacles()).map(|it| &it.cause));
+        let (mut condition, causes, problem) = match () {
+            () if members.iter().any(|it| it.is_down()) => {
+                (Condition::Down, down, self.problems.iter().find(|it| it.down.contains(top)))
+            }
+            () if !blocked.is_empty() => {
+                (Condition::NoFailover, blocked, self.problems.iter().find(|it| it.blocked.contains(top)))
+            }
+            () => (Condition::Up, Vec::new(), None),
+        };
+        let is_wished = |node: &String| self.health.wished.iter().any(|it| it.cause.node() == Some(node));
+        let is_planned = |it: &&Cause| match it {
+            Cause::LastVote { missing } => !missing.is_empty() && missing.iter().all(is_wished),
+            Cause::NoOtherNode => self.health.wished.iter().any(|it| it.cause.node().is_some()),
+            other => other.is_requested() || other.issue_kind() == Some(view::health::hosts::PACKAGE_UPGRADE),
+        };
+        let is_lost = |node: &String| nodes.faults.contains_key(node);
+        let is_fault = causes.iter().filter(|it| !is_planned(it)).any(|it| match it {
+            Cause::LastVote { missing } => missing.iter().any(is_lost),
+            Cause::Node { node, state: NodeTrouble::Offline } => is_lost(node),
+            Cause::FencingAwaited { .. } | Cause::Waiting { .. } => true,
+            other => other.is_fault(),
+        });
+        let is_idle = members.iter().all(|it| it.state == State::Disabled || it.is_unmonitored);
+        if is_idle || !is_fault && !causes.is_empty() && causes.iter().all(is_planned) {
+            condition = Condition::Planned;
+        }
+        let of_cause = |it: &&Cause| Trouble {
+            key: it.short(),
+            text: plain(&it.sentence()),
+            advice: plain(&it.labelled_advice(Manager::Systole)),
+        };
+        let mut trouble = problem.map(|it| self.trouble(it)).or_else(|| causes.first().map(of_cause));
+        // the missing nodes may have quorum without this one
+        let has_rivals =
+            self.live.quorum.as_ref().is_none_or(|it| {
+                it.expected_votes - it.total_votes.min(it.expected_votes) >= it.needed_votes
+            });
+        if !self.live.quorate && has_rivals && !is_idle {
+            condition = Condition::Unknown;
+            let text = format!(
+                "{} has no quorum, and cannot tell whether the other nodes are running",
+                self.live.node
+            );
+            trouble = Some(Trouble {
+                key: "quorum".to_owned(),
+                text,
+                advice: "check the other nodes and the network; run 'systole status' on each".to_owned(),
+            });
+        }
+        let is_served = matches!(condition, Condition::Up | Condition::NoFailover | Condition::Planned);
+        let hosts = BTreeSet::from_iter(members.iter().filter(|_| is_served).flat_map(|it| it.hosts.clone()));
+        Observed {
+            name: self.health.name(top).to_owned(),
+            condition,
+            hosts: Vec::from_iter(hosts),
+            is_ready: members.iter().all(|it| it.failover == Readiness::Ready),
+            trouble: trouble.filter(|_| condition != Condition::Planned),
+            is_fault,
+            failure: self.last_failure(members),
+        }
+    }
+}

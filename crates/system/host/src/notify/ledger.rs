@@ -1,0 +1,140 @@
+//! What has been said about each service, and who has got which message.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+
+use super::incidents::Record;
+use crate::Places;
+
+/// A message that cannot be delivered is dropped after so many seconds, or after so many later ones.
+const LIFETIME: i64 = 24 * 3600;
+const KEPT: usize = 20;
+
+/// What a message says about one service.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Entry {
+    pub service: String,
+    /// `down`, `unknown`, `moved`, `restarted`, `no-failover`, `up` or `resolved`.
+    pub event: String,
+    /// Where it runs.
+    pub nodes: Vec<String>,
+    pub summary: String,
+    pub cause: String,
+    pub advice: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Message {
+    /// The same in each copy of the message.
+    pub id: String,
+    /// Epoch seconds.
+    pub at: i64,
+    pub cluster: String,
+    /// The node that has written it.
+    pub node: String,
+    pub entries: Vec<Entry>,
+    /// The names of the receivers that have yet to get it.
+    pub pending: BTreeSet<String>,
+}
+
+impl Message {
+    pub fn subject(&self) -> String {
+        let more = match self.entries.len() {
+            0 | 1 => String::new(),
+            count => format!(" (and {} more)", count - 1),
+        };
+        format!("[{}] {}{more}", self.cluster, self.entries.first().map_or("", |it| &it.summary))
+    }
+
+    pub fn time(&self) -> String {
+        jiff::Timestamp::from_second(self.at).unwrap_or_default().to_string()
+    }
+
+    /// Services with the same cause share its lines.
+    pub fn text(&self) -> String {
+        let mut text = String::new();
+        for alike in
+            self.entries.chunk_by(|one, next| (&one.cause, &one.advice) == (&next.cause, &next.advice))
+        {
+            text.extend(alike.iter().map(|it| format!("{}.\n", it.summary)));
+            let lines = [("Cause", &alike[0].cause), ("What to do", &alike[0].advice)];
+            text.extend(
+                lines.iter().filter(|it| !it.1.is_empty()).map(|(title, line)| format!("{title}: {line}\n")),
+            );
+            text.push('\n');
+        }
+        text + &format!("Cluster {}, as seen by {} at {}", self.cluster, self.node, self.time())
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Ledger {
+    pub records: BTreeMap<String, Record>,
+    /// The oldest first.
+    pub messages: Vec<Message>,
+}
+
+pub(super) fn path(places: &Places) -> PathBuf {
+    places.state().join("notify-ledger-1.json")
+}
+
+impl Ledger {
+    /// Gives the receivers that the other host knows to have got a message.
+    pub fn merge(&mut self, other: &Ledger, now: i64) -> BTreeSet<String> {
+        for (name, record) in &other.records {
+            if self.records.get(name).is_none_or(|known| known < record) {
+                self.records.insert(name.clone(), record.clone());
+            }
+        }
+        let mut reached = BTreeSet::new();
+        for message in &other.messages {
+            match self.messages.iter_mut().find(|it| it.id == message.id) {
+                Some(known) => {
+                    reached.extend(&known.pending - &message.pending);
+                    known.pending = &known.pending & &message.pending;
+                }
+                None => self.messages.push(message.clone()),
+            }
+        }
+        self.prune(now);
+        reached
+    }
+
+    pub fn prune(&mut self, now: i64) {
+        self.messages.sort_by(|one, other| (one.at, &one.id).cmp(&(other.at, &other.id)));
+        self.messages.retain(|it| now - it.at < LIFETIME);
+        self.messages.drain(..self.messages.len().saturating_sub(KEPT));
+        self.records.retain(|_, it| !it.is_removed || now - it.changed < LIFETIME);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_message_is_delivered_once_any_host_has_done_that() {
+        let ledger = |pending: &[&str]| {
+            let pending = pending.iter().map(|it| (*it).to_owned()).collect();
+            let message = Message {
+                id: "1".into(),
+                at: 0,
+                cluster: "c".into(),
+                node: "n".into(),
+                entries: Vec::new(),
+                pending,
+            };
+            Ledger { messages: vec![message], ..Ledger::default() }
+        };
+        let mut own = Ledger::default();
+        assert!(own.merge(&ledger(&["a", "b"]), 1).is_empty());
+        assert_eq!(own.merge(&ledger(&["b"]), 1), ["a".to_owned()].into());
+        own.merge(&ledger(&["a", "b"]), 1);
+        assert_eq!(own, ledger(&["b"]));
+        own.prune(LIFETIME);
+        assert!(own.messages.is_empty());
+    }
+}
