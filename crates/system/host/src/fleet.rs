@@ -214,6 +214,11 @@ pub fn look(address: &str, port: u16) -> Result<Met, Trouble> {
     })
 }
 
+/// Whether the host that answers at this address has this key.
+pub(crate) fn has_key(identity: &Identity, host: &Host) -> bool {
+    block(connect(host, Some(identity), Authority::expecting(Some(identity.fingerprint())))).is_ok()
+}
+
 fn unknown(address: &str, port: u16) -> Host {
     Host {
         changed: 0,

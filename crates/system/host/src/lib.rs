@@ -5,7 +5,7 @@
 //!  command ── plan ── fleet ══ TLS 1.3, both sides known ══ service ── operations ── files, units
 //! ```
 //!
-//! What a host can be asked for is a closed list ([`wire::Request`]); nobody chooses a path or a program. Every command
+//! What a host can be asked for is a closed list ([`wire::Request`]); nobody chooses a program, and only a member's [`sync`] names paths. Every command
 //! across hosts first looks at all of them ([`facts`]), then makes a [`plan`] of what is still missing: repeated after
 //! an interruption, it does the rest. Secrets are kept in files for root only, and never appear in a log.
 
@@ -23,7 +23,9 @@ pub mod identity;
 pub mod invitation;
 pub mod limits;
 pub mod login;
+mod membership;
 pub mod node_names;
+pub mod notify;
 mod online;
 mod operations;
 pub mod pam;
@@ -39,6 +41,7 @@ pub mod secrets;
 pub mod self_fencing;
 pub mod service;
 pub mod sites;
+pub mod sync;
 mod tls;
 mod units;
 pub mod user_units;

@@ -88,6 +88,8 @@ pub fn perform(places: &Places, request: Request) -> Reply {
         }
         Request::Database(job) => Ok(Answer::Database(Box::new(crate::database::perform(&job)?))),
         Request::Roll(job) => crate::roll::perform(places, job),
+        Request::Sync(job) => crate::sync::perform(places, job),
+        Request::Notify(job) => crate::notify::perform(places, job),
     }
 }
 

@@ -153,7 +153,12 @@ impl Service {
         let most = if caller.is_some() { MAX_MESSAGE } else { MAX_FIRST_MESSAGE };
         let request: Request = timeout(GREETING, wire::receive(&mut stream, most)).await??;
         let summary = request.summary();
+        // it comes every few seconds
+        let is_routine = matches!(request, Request::Notify(crate::notify::Job::Exchange(_)));
         let reply = match (caller, request) {
+            (Some(caller), request) if request.is_for_members() => {
+                self.member(&identity, caller, peer.ip(), request).await
+            }
             (Some(caller), request) if request.is_for_nodes() && !self.is_node(&identity, caller) => {
                 Err(Refusal::new(Reason::Denied, format!("{caller} is not a node of this host's cluster")))
             }
@@ -168,6 +173,7 @@ impl Service {
         };
         let from = caller.map_or_else(|| peer.ip().to_canonical().to_string(), str::to_owned);
         match &reply {
+            Ok(_) if is_routine => {}
             Ok(_) => tracing::info!(from, "{summary}"),
             // further lines quote a program, and only the daemon can mask its secrets
             Err(refusal) => {
@@ -194,6 +200,26 @@ impl Service {
         let places = self.places.clone();
         let done = tokio::task::spawn_blocking(move || operations::perform(&places, request)).await;
         done.unwrap_or_else(|error| Err(Refusal::new(Reason::Failed, error.to_string())))
+    }
+
+    async fn member(&self, identity: &Identity, caller: &str, peer: IpAddr, request: Request) -> Reply {
+        let (places, identity, caller) = (self.places.clone(), identity.clone(), caller.to_owned());
+        let done = tokio::task::spawn_blocking(move || {
+            match crate::membership::node_of(&places, &identity, &caller, peer) {
+                // notifications have to work while the cluster does not
+                Some(node)
+                    if matches!(request, Request::Notify(_))
+                        || crate::sync::is_live_member(&places, &node)? =>
+                {
+                    operations::perform(&places, request)
+                }
+                _ => Err(Refusal::new(
+                    Reason::Denied,
+                    format!("{caller} is not a member of this host's cluster"),
+                )),
+            }
+        });
+        done.await.unwrap_or_else(|error| Err(Refusal::new(Reason::Failed, error.to_string())))
     }
 
     async fn stranger(&self, request: Request, address: IpAddr) -> Reply {

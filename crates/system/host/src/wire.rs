@@ -151,8 +151,10 @@ pub enum Request {
         address: Option<std::net::IpAddr>,
     },
     Roll(crate::roll::Job),
-    /// From 0.6.0 on.
+    /// This and the next two exist from 0.6.0 on.
     Database(Box<postgresql_types::jobs::Job>),
+    Sync(crate::sync::Job),
+    Notify(crate::notify::Job),
 }
 
 /// A host that logs in, and what it calls the host that it logs in to.
@@ -310,6 +312,7 @@ impl Request {
             | Request::Roll(crate::roll::Job::Check(_))
             | Request::Certificate(CertificateJob::ServerAuthority | CertificateJob::ExportAuthority) => true,
             Request::Database(job) => job.only_reads(),
+            Request::Sync(job) => job.only_reads(),
             Request::SelfFencing { words } => {
                 matches!(words.first().map(String::as_str), None | Some("config" | "status"))
                     || words.iter().any(|word| word == "--dry-run")
@@ -324,6 +327,11 @@ impl Request {
         matches!(self, Request::Unit { .. } | Request::Roll(_) | Request::Database(_))
     }
 
+    /// Whether only root on a member of the host's own cluster may ask for it.
+    pub(crate) fn is_for_members(&self) -> bool {
+        matches!(self, Request::Sync(_) | Request::Notify(_))
+    }
+
     /// How long the answer may take. Stopping the manager waits for its resources.
     pub(crate) fn patience(&self) -> Duration {
         Duration::from_secs(match self {
@@ -331,7 +339,8 @@ impl Request {
             // SBD_DELAY_START can add minutes
             Request::Run(Job::Start) => 15 * 60,
             Request::Run(_) | Request::Forget { .. } | Request::SelfFencing { .. } => 150,
-            Request::Report { .. } | Request::Certificate(_) => 300,
+            Request::Report { .. } | Request::Certificate(_) | Request::Sync(_) => 300,
+            Request::Notify(crate::notify::Job::Exchange(_)) => 10,
             Request::Unit { action: api::UnitAction::Stop, .. } | Request::StopCopies(_) => 30 * 60,
             Request::Database(_) => 30 * 60,
             Request::AwaitOnline { seconds, .. } => seconds.saturating_add(30),
@@ -418,6 +427,9 @@ impl fmt::Display for Request {
             }
             Request::Roll(job) => return job.fmt(f),
             Request::Database(job) => return job.fmt(f),
+            Request::Sync(job) => return job.fmt(f),
+            Request::Notify(crate::notify::Job::Test(_)) => "send a test message",
+            Request::Notify(_) => "compare the receivers of notifications",
         })
     }
 }

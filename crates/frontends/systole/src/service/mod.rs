@@ -1,14 +1,15 @@
 //! `systole service`: systemd units as services of the cluster.
 
 mod add;
+mod address;
+mod files;
 mod list;
 mod manage;
+mod sync;
 
 use std::process::ExitCode;
-use std::time::Duration;
 
-use commands::watch::Watch;
-use commands::{Effect, Session};
+use commands::Effect;
 
 use crate::format::Format;
 use crate::steps::finish;
@@ -19,15 +20,21 @@ pub const STOP_WAIT: u32 = 3700;
 #[derive(Debug, clap::Subcommand)]
 #[command(defer = true)]
 pub enum Command {
-    /// Check a systemd unit on all nodes, and let the cluster run it
+    /// Check systemd units on all nodes, and let the cluster run them
     Add(add::Add),
     /// List the services, with their nodes, addresses and checks
     #[command(after_help = "Examples:\n  systole service list\n  systole service list --json")]
     List(Format),
     /// Move a service and its address to another node
     Move(manage::Move),
-    /// Stop a service, and remove it with its address and sockets
+    /// Stop a service, and remove it with its address, sockets and further units
     Remove(manage::Remove),
+    /// Give a service another address, together with its check
+    Address(address::Address),
+    /// List a service's files, or add and exclude paths
+    Files(files::Files),
+    /// Copy this host's configuration of a service to the other nodes, test it, and reload the service
+    Sync(sync::Sync),
     #[command(flatten)]
     Guard(crate::service_guard::Command),
 }
@@ -36,6 +43,8 @@ impl Command {
     pub fn effect(&self) -> Effect {
         match self {
             Command::Add(_) | Command::Guard(_) => Effect::ChangesHostByPlan,
+            Command::Address(_) | Command::Sync(_) => Effect::ChangesHostByPlan,
+            Command::Files(arguments) => arguments.effect(),
             Command::List(_) => Effect::Reads,
             Command::Move(_) | Command::Remove(_) => Effect::ChangesCib,
         }
@@ -48,15 +57,9 @@ pub fn run(command: &Command) -> ExitCode {
         Command::List(format) => finish("service list", list::list(format)),
         Command::Move(arguments) => finish("service move", arguments.run()),
         Command::Remove(arguments) => finish("service remove", arguments.run()),
+        Command::Address(arguments) => finish("service address", arguments.run()),
+        Command::Files(arguments) => finish("service files", arguments.run()),
+        Command::Sync(arguments) => finish("service sync", arguments.run()),
         Command::Guard(command) => crate::service_guard::run(command),
-    }
-}
-
-pub fn watch(session: &mut Session, seconds: u32) -> Watch<'_> {
-    Watch {
-        session,
-        timeout: Duration::from_secs(seconds.into()),
-        say: &|line| eprintln!("{line}"),
-        guard: &|_| Ok(()),
     }
 }

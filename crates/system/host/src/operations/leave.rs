@@ -30,6 +30,8 @@ pub fn leave(places: &Places, alone: bool) -> Reply {
     files::remove(&places.removed())?;
     files::remove(&places.saved_nodes())?;
     crate::sites::write(places, None)?;
+    crate::sync::forget(places)?;
+    crate::notify::forget(places)?;
     put_aside(places)?;
     if alone {
         files::remove(&places.invitations())?;

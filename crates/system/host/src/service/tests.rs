@@ -197,3 +197,27 @@ fn nobody_there_is_told_from_nobody_listening() {
     assert!(matches!(crate::fleet::look("127.0.0.1", port), Err(Trouble::NoService(..))));
     assert!(matches!(crate::fleet::look("no such host", port), Err(Trouble::NoAddress(_))));
 }
+
+#[test]
+fn only_a_member_may_copy_files_or_read_the_receivers() {
+    use crate::{notify, sync};
+    let (a, b, guest) = (host("a"), host("b"), host("guest"));
+    b.join(&a.invite());
+    let set_nodes = |address: &str| {
+        let text = format!(
+            "nodelist {{\nnode {{\nname: a\nring0_addr: 127.0.0.1\n}}\nnode {{\nname: b\nring0_addr: {address}\n}}\n}}\n"
+        );
+        crate::files::replace(&a.places.corosync_conf(), text.as_bytes(), 0o644, None).unwrap();
+    };
+    set_nodes("127.0.0.1");
+    guest.log_in_to(&a, false);
+    let receivers = || Request::Notify(notify::Job::Configure(notify::Receivers::default()));
+    let approve = || Request::Sync(sync::Job::Approve { subject: None, paths: ["/etc/a".into()].into() });
+    assert!(guest.ask("a", Request::Fetch).is_ok(), "the login has worked");
+    assert_eq!([receivers(), approve()].map(|it| reason(guest.ask("a", it))), [Some(Reason::Denied); 2]);
+    assert!(b.ask("a", receivers()).is_ok());
+    assert_eq!(reason(b.ask("a", approve())), Some(Reason::Failed), "no running cluster vouches for it");
+    // a host that has only taken the name of a node
+    set_nodes("127.0.0.2");
+    assert_eq!([receivers(), approve()].map(|it| reason(b.ask("a", it))), [Some(Reason::Denied); 2]);
+}

@@ -1,0 +1,174 @@
+//! `systole service sync`: copies a service's configuration to the other nodes (`docs/guides/service-files.md`).
+//!
+//! [`Sender`] leads, in root's command. Each receiver decides for itself what it writes, tests the result, and keeps what it has
+//! replaced. Contents travel as [`Secret`], and no text here quotes them.
+
+mod approvals;
+mod receive;
+mod send;
+#[cfg(test)]
+mod tests;
+mod tree;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use checks::files::Service;
+use serde::{Deserialize, Serialize};
+
+use crate::{Places, Secret};
+pub(crate) use approvals::forget;
+pub(crate) use receive::perform;
+pub use send::{Flags, Sender};
+
+/// A service's name; `None` for the scripts of checks, alerts and rolls.
+pub type Subject = Option<String>;
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub enum Job {
+    /// Which of these files have another content here? The values are digests.
+    Compare {
+        subject: Subject,
+        digests: BTreeMap<PathBuf, String>,
+    },
+    /// What would the order change?
+    Plan(Order),
+    /// Carry it out and test it. After a failure, the host is as before.
+    Apply {
+        id: String,
+        order: Order,
+    },
+    /// Undo that.
+    Restore {
+        id: String,
+    },
+    /// Reload the units that are active here.
+    Reload {
+        subject: Subject,
+    },
+    Approve {
+        subject: Subject,
+        paths: BTreeSet<PathBuf>,
+    },
+}
+
+impl Job {
+    pub(crate) fn only_reads(&self) -> bool {
+        matches!(self, Job::Compare { .. } | Job::Plan(_))
+    }
+}
+
+impl std::fmt::Display for Job {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            Job::Compare { .. } | Job::Plan(_) => "compare a service's files",
+            Job::Apply { id, .. } => {
+                return write!(f, "write and test a service's files (copy {})", id.escape_default());
+            }
+            Job::Restore { id } => return write!(f, "undo the copy {}", id.escape_default()),
+            Job::Reload { .. } => "reload a service if it is active",
+            Job::Approve { .. } => "store the approved paths",
+        })
+    }
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Order {
+    subject: Subject,
+    /// The content is left out if the receiver has it.
+    files: BTreeMap<PathBuf, File>,
+    /// The directories above them, in case they are missing.
+    directories: BTreeMap<PathBuf, Attributes>,
+    /// The receiver's files below these, or at these paths, are surplus unless they are in `present`.
+    trees: BTreeSet<PathBuf>,
+    present: BTreeSet<PathBuf>,
+    /// The sender's name and addresses.
+    words: Vec<String>,
+    delete: bool,
+    overwrite_newer: bool,
+}
+
+/// A file, or a symbolic link with its target as the content.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct File {
+    attributes: Attributes,
+    is_link: bool,
+    /// Seconds and nanoseconds.
+    modified: (i64, i64),
+    content: Option<Secret>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Attributes {
+    /// Names; a number for an id without a name.
+    user: String,
+    group: String,
+    mode: u32,
+}
+
+impl File {
+    fn bytes(&self) -> &[u8] {
+        self.content.as_ref().map_or(&[], Secret::bytes)
+    }
+
+    fn digest(&self) -> String {
+        crate::secret::digest(&[&[u8::from(self.is_link)], self.bytes()].concat())
+    }
+}
+
+/// What happens to one path of a receiver.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+enum Step {
+    Create,
+    Replace,
+    /// Only its owner or mode.
+    Adjust,
+    Delete,
+    /// It is surplus, and stays.
+    Keep,
+    /// With the reason, as the end of a sentence about the path.
+    Skip(String),
+    /// The same, and nothing may be copied.
+    Refuse(String),
+}
+
+/// The answer to each job.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+struct Report {
+    /// The cluster never runs the service there.
+    is_banned: bool,
+    steps: BTreeMap<PathBuf, Step>,
+    /// Sentences.
+    notes: Vec<String>,
+    /// Why the test or the reload has failed. It may quote a program, so it is not logged.
+    failure: Option<String>,
+}
+
+/// This host's view of the running cluster.
+struct Local {
+    client: client::Client,
+    status: api::Status,
+}
+
+impl Local {
+    fn connect(places: &Places) -> io::Result<Local> {
+        let stopped = |_| io::Error::other("the cluster is not running on this host");
+        let mut client = client::Client::connect_once(places.socket()).map_err(stopped)?;
+        client.set_timeout(Duration::from_secs(20));
+        let status = client.status().map_err(io::Error::other)?;
+        Ok(Local { client, status })
+    }
+
+    fn service(&mut self, subject: &Subject) -> io::Result<Service> {
+        let cib = self.client.cib(&api::CibQuery::default()).map_err(io::Error::other)?;
+        Service::find(&cib, &self.status.node, subject.as_deref(), crate::now() / 1000)
+            .map_err(io::Error::other)
+    }
+}
+
+/// Whether Corosync has this node as a member now, which takes more than a line in its file.
+pub(crate) fn is_live_member(places: &Places, node: &str) -> io::Result<bool> {
+    Ok(Local::connect(places)?.status.members.iter().any(|it| it.member && it.name == node))
+}
