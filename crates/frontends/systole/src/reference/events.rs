@@ -70,6 +70,7 @@ Since 0.6.0, each event of a cluster node has these fields. Members that record 
 | `view_id`, `delivery` | the membership view, and how many messages had been delivered in it |
 | `uptime_ms` | the daemon's monotonic clock. Its own messages lack it |
 | `excerpt` | only in events that were sent to a returning node: the `FIRST-LAST` sequence numbers that they cover |
+| `anchor` | in the same events: `view_id`, `delivery` and `uptime_ms` of a join that both nodes have recorded. It relates their clocks |
 | `ended_ms` | of `operation_done`: when the node that ran the operation saw its result, by that node's clock |
 
 ## Starts, ends and causes

@@ -167,14 +167,23 @@ fn causes(scenario: &str, truth: &Truth) -> Vec<Vec<String>> {
     all
 }
 
-const FAULTS: [&str; 2] = ["fail web", "power off node1"];
+const FAULTS: [&str; 7] = [
+    "split node2",
+    "stop node1",
+    "fail web",
+    "power off node1",
+    "kill node3",
+    "fence node2",
+    "outage 90s node1 node2 node3",
+];
 
 #[test]
 fn a_stepped_clock_or_a_long_token_changes_no_cause() {
     let (scenario, truth) =
         (1..).map(deck::draw).find(|it| it.1.nodes.len() == 3).expect("some seed has three");
     let setup = scenario.split_inclusive("recover\n").next().unwrap_or_default();
-    for fault in FAULTS {
+    let mut changed = Vec::new();
+    for fault in FAULTS.into_iter().take(test_data::sample::size(2, FAULTS.len())) {
         let of = |before: &str, during: &str| {
             let steps = format!("{before}\nafter 5s {fault}\nafter 2s {during}\nafter 2m heal\nrecover\n");
             causes(&format!("{setup}boot takes 3m\n{steps}"), &truth)
@@ -182,12 +191,19 @@ fn a_stepped_clock_or_a_long_token_changes_no_cause() {
         let right = "clock node1 0s ahead";
         let usual = of(right, right);
         assert!(usual.last().is_some_and(|it| !it.is_empty()), "{fault}");
-        assert_eq!(of("detection takes 30s", right), usual, "{fault} with a long token");
+        let mut compare = |before: &str, during: &str| {
+            let found = of(before, during);
+            changed.extend(
+                (found != usual).then(|| format!("{before}; {fault}; {during}: {found:?}, not {usual:?}")),
+            );
+        };
+        compare("detection takes 30s", right);
         for step in
             ["clock node1 2h ahead", "clock node1 2h behind", "clock node2 7s behind", "clock node3 3m ahead"]
         {
-            assert_eq!(of(step, right), usual, "{step} before {fault}");
-            assert_eq!(of(right, step), usual, "{step} during {fault}");
+            compare(step, right);
+            compare(right, step);
         }
     }
+    assert!(changed.is_empty(), "{}", changed.join("\n"));
 }

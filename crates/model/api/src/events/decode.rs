@@ -53,6 +53,10 @@ impl<'e> Position<'e> {
             view: it.get("view_id")?,
             delivery: it.parsed("delivery")?,
             uptime_ms: it.parsed("uptime_ms"),
+            anchor: it.get("anchor").and_then(|it| {
+                let mut words = it.split(' ');
+                Some((words.next()?, words.next()?.parse().ok()?, words.next()?.parse().ok()?))
+            }),
             excerpt: it.text("excerpt").split_once('-').and_then(range),
         })
     }

@@ -80,7 +80,8 @@ pub enum Data<'e> {
 }
 
 /// The names of the fields that [`Position`] reads.
-pub const POSITION_FIELDS: [&str; 5] = ["incarnation", "view_id", "delivery", "uptime_ms", "excerpt"];
+pub const POSITION_FIELDS: [&str; 6] =
+    ["incarnation", "view_id", "delivery", "uptime_ms", "excerpt", "anchor"];
 
 /// Where an event stands in the order that all members share. Releases before 0.6.0 did not record that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,6 +95,8 @@ pub struct Position<'e> {
     pub uptime_ms: Option<u64>,
     /// It was sent to a node that had missed it, with all that concerns others between these sequence numbers.
     pub excerpt: Option<(u64, u64)>,
+    /// In an excerpt: the view, the delivery and the daemon's uptime of a join that the receiver has recorded too.
+    pub anchor: Option<(&'e str, u64, u64)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -46,7 +46,7 @@ fn field<'e>(event: &'e Event, name: &str) -> &'e str {
 
 /// The events to send to the nodes that have joined during the last `new` of the stored events. Of the present members
 /// that saw an event, only the first sends it.
-pub fn to_share(node: &str, stored: &[Event], new: usize) -> Vec<Event> {
+pub fn to_share<'e>(node: &'e str, stored: &'e [Event], new: usize) -> Vec<Event> {
     let seen = own_events(node, stored);
     let Some(present) = seen.last().map(|it| &it.members) else { return Vec::new() };
     let away_since = |name: &str| {
@@ -65,14 +65,22 @@ pub fn to_share(node: &str, stored: &[Event], new: usize) -> Vec<Event> {
     };
     let ranges = seen[*since..]
         .chunk_by(|one, next| is_sender(one) == is_sender(next) && one.event.sequence < next.event.sequence);
-    within_limit(ranges.filter(|it| is_sender(&it[0])).flat_map(excerpt).collect())
+    let is_common =
+        |it: &&Seen<'_>| it.event.is("joined") && returned.keys().all(|name| it.members.contains(name));
+    let anchor =
+        |it: Position<'e>| Some((it.incarnation, format!("{} {} {}", it.view, it.delivery, it.uptime_ms?)));
+    let anchors = seen.iter().filter(is_common).filter_map(|it| anchor(Position::of(it.event)?)).collect();
+    within_limit(ranges.filter(|it| is_sender(&it[0])).flat_map(|it| excerpt(it, &anchors)).collect())
 }
 
-/// The events of one daemon that concern others, each with the range that they cover.
-fn excerpt(all: &[Seen<'_>]) -> Vec<Event> {
+/// The events of one daemon that concern others, each with the range that they cover. The receivers drop the events that they have,
+/// so only the anchor of its incarnation relates this clock to theirs.
+fn excerpt(all: &[Seen<'_>], anchors: &BTreeMap<&str, String>) -> Vec<Event> {
     let range = format!("{}-{}", all[0].event.sequence, all[all.len() - 1].event.sequence);
     let mut events = Vec::from_iter(all.iter().filter(|it| concerns_others(it)).map(|it| it.event.clone()));
-    for it in events.iter_mut().filter(|it| Position::of(it).is_some()) {
+    for it in &mut events {
+        let Some(anchor) = Position::of(it).map(|it| anchors.get(it.incarnation).cloned()) else { continue };
+        it.fields.extend(anchor.map(|it| ("anchor".to_owned(), it)));
         it.fields.insert("excerpt".to_owned(), range.clone());
     }
     events

@@ -23,6 +23,8 @@ struct Span<'e> {
 enum Basis {
     /// A clock is taken to be unchanged between two runs.
     SameHost,
+    /// An excerpt names a join that the other has.
+    Anchor,
     Uptime,
     /// So many events that both have.
     Events(usize),
@@ -40,7 +42,9 @@ fn link(spans: &mut [Span<'_>], basis: Basis, one: usize, other: usize, ahead: i
 
 pub(super) fn align(runs: &mut [Run<'_>]) {
     let (mut spans, of_entries) = divide(runs);
-    link_by_events(&mut spans, runs.iter().flat_map(|it| &it.entries).zip(&of_entries));
+    let entries = runs.iter().flat_map(|it| &it.entries).zip(&of_entries);
+    link_by_events(&mut spans, entries.clone());
+    link_by_anchors(&mut spans, entries);
     let ends =
         BTreeMap::from_iter(spans.iter().enumerate().map(|(index, it)| ((it.node, it.last_ms), index)));
     for index in 0..spans.len() {
@@ -101,6 +105,26 @@ fn link_by_events<'a>(spans: &mut [Span<'_>], entries: impl Iterator<Item = (&'a
     for ((one, other), mut all) in samples {
         all.sort_unstable();
         link(spans, Basis::Events(all.len()), one, other, all[all.len() / 2]);
+    }
+}
+
+fn link_by_anchors<'a>(
+    spans: &mut [Span<'_>],
+    entries: impl Iterator<Item = (&'a Entry<'a>, &'a usize)> + Clone,
+) {
+    let placed = entries.filter_map(|(entry, span)| Some((entry, entry.position?, *span)));
+    let joins =
+        placed.clone().filter(|(entry, it, _)| matches!(entry.data, Data::Joined(_)) && it.excerpt.is_none());
+    let joins =
+        BTreeMap::from_iter(joins.map(|(entry, it, span)| ((it.view, it.delivery), (span, entry.seen_ms))));
+    let links = placed.filter_map(|(entry, it, span)| {
+        let (view, delivery, uptime_ms) = it.anchor?;
+        let (other, joined_ms) = *joins.get(&(view, delivery))?;
+        let own_ms = entry.seen_ms.wrapping_sub(it.uptime_ms?).wrapping_add(uptime_ms);
+        Some((span, (other, difference(joined_ms, own_ms))))
+    });
+    for (span, (other, ahead)) in BTreeMap::from_iter(links) {
+        link(spans, Basis::Anchor, other, span, ahead);
     }
 }
 
