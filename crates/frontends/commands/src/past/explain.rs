@@ -2,7 +2,7 @@
 
 use cib::Cib;
 use cib::iso8601::Clock;
-use view::incidents::record::{Change, Verb};
+use view::incidents::record::{Blame, Change, Verb};
 use view::incidents::{Context, Incident, Outage, Step, decisions};
 use xml::Document;
 
@@ -32,7 +32,12 @@ pub fn explain(
             // the names of the files are used again in turn
             let is_that =
                 |it: &Document| report::date(it).is_none_or(|date| date.abs_diff(time) <= INPUT_DELAY);
-            let Some(document) = load(name, time).filter(is_that) else { continue };
+            let Some(document) = load(name, time).filter(is_that) else {
+                if incident.failure {
+                    add_recorded_obstacles(&mut incident.outages, step, context);
+                }
+                continue;
+            };
             let (cib, now) = (Cib::from_document(&document).0, clock::LOCAL.at(time).into());
             let Ok(changes) = cluster_types::contain_panic(|| decisions::explained(&cib, now)) else {
                 continue;
@@ -64,8 +69,8 @@ fn refined(old: &Change, changes: &[Change], context: &Context) -> Change {
     Change { is_blocked: old.is_blocked, ..new.filter(|it| !it.reason.is_empty()).unwrap_or(old).clone() }
 }
 
-/// Asks `why` about the services that a decision left down.
-fn add_obstacles(outages: &mut [Outage], step: &Step, cib: &Cib, now: Clock, context: &Context) {
+/// The outages without an obstacle whose services a decision left down.
+fn left_down<'o>(outages: &'o mut [Outage], step: &Step, context: &Context) -> Vec<&'o mut Outage> {
     let is_recovered =
         |id: &str| {
             let mut own = step.decided.iter().filter(|it| it.resource == id && !it.is_blocked);
@@ -80,10 +85,23 @@ fn add_obstacles(outages: &mut [Outage], step: &Step, cib: &Cib, now: Clock, con
             && it.last_seen_ms <= Some(step.time_ms)
             && !is_recovered(&it.service)
     };
+    outages.iter_mut().filter(stays_down).collect()
+}
+
+/// Only the DC has a decision's input. Of the recorded causes, only a lack of quorum also keeps a service down.
+fn add_recorded_obstacles(outages: &mut [Outage], step: &Step, context: &Context) {
+    for outage in left_down(outages, step, context) {
+        let mut own = step.decided.iter().filter(|it| it.resource == outage.service);
+        outage.obstacle = own.find(|it| it.blame == Some(Blame::NoQuorum)).map(|it| it.reason.clone());
+    }
+}
+
+/// Asks `why` about the services that a decision left down.
+fn add_obstacles(outages: &mut [Outage], step: &Step, cib: &Cib, now: Clock, context: &Context) {
     let obstacles = std::cell::LazyCell::new(|| {
         cluster_types::contain_panic(|| decisions::obstacles(cib, now)).unwrap_or_default()
     });
-    for outage in outages.iter_mut().filter(stays_down) {
+    for outage in left_down(outages, step, context) {
         outage.obstacle = obstacles.get(&outage.service).map(|it| context.mask.text(it));
     }
 }
