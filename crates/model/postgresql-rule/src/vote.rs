@@ -115,14 +115,11 @@ impl Rule {
         }
         let used = voters.iter().map(|it| it.history.timeline.max(it.marks.promise())).max().unwrap_or(0);
         let timeline = 1 + if self.has(Safeguard::Promise) { used } else { best.history.timeline };
-        for voter in &voters {
-            steps.push(Step::Promise { voter: voter.name.clone(), timeline });
-            if !is_alone
-                && self.has(Safeguard::VoteClearsMarks)
-                && voter.marks.0.iter().any(|it| it.is_of_pair())
-            {
-                steps.push(Step::ClearMarks { voter: voter.name.clone() });
-            }
+        // the promises come first: an heir keeps its mark if the other member cannot store one
+        steps.extend(voters.iter().map(|it| Step::Promise { voter: it.name.clone(), timeline }));
+        if !is_alone && self.has(Safeguard::VoteClearsMarks) {
+            let marked = voters.iter().filter(|it| it.marks.0.iter().any(|it| it.is_of_pair()));
+            steps.extend(marked.map(|it| Step::ClearMarks { voter: it.name.clone() }));
         }
         steps.extend((is_alone && best.members.is_some()).then_some(Step::MarkAlone));
         let waits = !is_alone && self.has(Safeguard::SyncFirst);

@@ -71,7 +71,7 @@ pub fn promote(instance: &Instance, timeout: Duration) -> Result<(), Failure> {
         instance.publish(&Report::new(State::Unusable), None);
         return Err(Failure(ERROR, format!("{REFUSED}this copy is under repair")));
     }
-    let (problem, text) = match attempt(instance, Instant::now() + timeout) {
+    let (problem, text) = match attempts(instance, Instant::now() + timeout) {
         Ok(commits) => {
             instance.volatile.clear(Volatile::Failed)?;
             instance.publish(
@@ -94,11 +94,28 @@ fn left(deadline: Instant) -> Duration {
     deadline.saturating_duration_since(Instant::now())
 }
 
-fn attempt(instance: &Instance, deadline: Instant) -> Result<Commits, Obstacle> {
+/// A voter that cannot store its marks, as with a full disk, must not hold up the others. The vote is then repeated without it, which
+/// the rule allows as it does after a crash.
+fn attempts(instance: &Instance, deadline: Instant) -> Result<Commits, Obstacle> {
+    let (mut excluded, mut first) = (Vec::new(), None);
+    loop {
+        let count = excluded.len();
+        match attempt(instance, &mut excluded, deadline) {
+            Err(obstacle) if excluded.len() > count => {
+                instance.log(format!("voting again, because {}", obstacle.1));
+                first.get_or_insert(obstacle);
+            }
+            outcome => return outcome.map_err(|last| first.unwrap_or(last)),
+        }
+    }
+}
+
+/// Adds another member to `excluded` if a step fails there.
+fn attempt(instance: &Instance, excluded: &mut Vec<String>, deadline: Instant) -> Result<Commits, Obstacle> {
     if instance.free_space() < NO_SPACE {
         return Err((Problem::LowSpace, instance.space_text()));
     }
-    let mut vote = vote::hold(instance, left(deadline)).map_err(explain)?;
+    let mut vote = vote::hold(instance, excluded, left(deadline)).map_err(explain)?;
     let own = vote.voters[&instance.name].1.history.timeline;
     if instance.target_above(own).map_err(failed)?.is_some() {
         instance.log("restarting before the promotion, to forget a timeline of which no WAL has arrived");
@@ -106,7 +123,7 @@ fn attempt(instance: &Instance, deadline: Instant) -> Result<Commits, Obstacle> 
         server::stop(&instance.layout().datadir, seconds(60))
             .and_then(|()| server::launch(instance))
             .map_err(failed)?;
-        vote = vote::hold(instance, left(deadline)).map_err(explain)?;
+        vote = vote::hold(instance, excluded, left(deadline)).map_err(explain)?;
     }
     instance.set_role(Role::Standby).map_err(failed)?;
     let place = |it: Position| format!("{} on timeline {}", print_lsn(it.lsn), it.timeline);
@@ -123,6 +140,13 @@ fn attempt(instance: &Instance, deadline: Instant) -> Result<Commits, Obstacle> 
             Step::Replicate(quorum) => {
                 commits = if quorum.is_some() { Commits::Replicated } else { Commits::OneCopy };
                 replicate(instance, voter(&mut vote, &instance.name), quorum.as_ref()).map_err(failed)?;
+            }
+            Step::Promise { ref voter, .. } | Step::ClearMarks { ref voter } if *voter != instance.name => {
+                let name = voter.clone();
+                perform(instance, &mut vote, step, deadline).map_err(|error| {
+                    excluded.push(name.clone());
+                    (Problem::PromotionFailed, format!("{name} cannot store its vote: {error}"))
+                })?;
             }
             step => perform(instance, &mut vote, step, deadline).map_err(failed)?,
         }

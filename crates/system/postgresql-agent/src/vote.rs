@@ -108,11 +108,11 @@ pub fn own_view(instance: &Instance, mut answer: Answer) -> Answer {
     answer
 }
 
-/// Ends as soon as the rule allows the promotion, so a dead host costs no time.
-pub fn hold(instance: &Instance, timeout: Duration) -> Result<Vote, Refusal> {
+/// Ends as soon as the rule allows the promotion, so a dead host costs no time. The `excluded` members count as absent.
+pub fn hold(instance: &Instance, excluded: &[String], timeout: Duration) -> Result<Vote, Refusal> {
     let (members, (sender, events)) = (instance.database.names(), mpsc::channel());
     let (began, is_over) = (Instant::now(), Arc::new(AtomicBool::new(false)));
-    for name in members.clone() {
+    for name in members.iter().filter(|it| !excluded.contains(it)).cloned() {
         let (instance, sender, is_over) = (instance.clone(), sender.clone(), Arc::clone(&is_over));
         thread::spawn(move || ask(&instance, &name, timeout, &sender, &is_over));
     }
@@ -133,7 +133,8 @@ pub fn hold(instance: &Instance, timeout: Duration) -> Result<Vote, Refusal> {
             Ok(_) => connected.is_empty() || allowed_at.get_or_insert_with(Instant::now).elapsed() > GRACE,
             Err(Refusal::NotReady) => server::postmaster(&instance.layout().datadir).is_none(),
             Err(Refusal::NoMajority { .. } | Refusal::NotFounder) => {
-                connected.is_empty() && (voters.len() == members.len() || began.elapsed() > ABSENT)
+                connected.is_empty()
+                    && (voters.len() + excluded.len() == members.len() || began.elapsed() > ABSENT)
             }
             Err(Refusal::Primary { .. } | Refusal::Diverged { .. } | Refusal::OtherMembers { .. }) => true,
         };
