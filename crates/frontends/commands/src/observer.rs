@@ -90,13 +90,14 @@ impl Observer for Local {
             now,
             has_status: true,
         });
-        let scene = Scene { health: &health, problems: &problems, live: &live };
+        let scene = Scene { cib: &cib, health: &health, problems: &problems, live: &live };
         let mut nodes = scene.nodes(&self.online);
         let is_out = |it: &view::health::Finding| {
-            matches!(it.cause, Cause::Node { .. })
+            matches!(it.cause, Cause::Node { state, .. } if state != NodeTrouble::Joining)
                 && it.cause.node().is_some_and(|it| !nodes.faults.contains_key(it))
         };
-        if health.wished.iter().chain(&health.problems).any(is_out) {
+        // after a power loss of all hosts, the first one back knows no fault of the others
+        if health.wished.iter().chain(health.problems.iter().filter(|_| live.quorate)).any(is_out) {
             self.worked = Some(Instant::now());
         }
         nodes.has_planned_work = self.worked.is_some_and(|it| it.elapsed() < AFTER_WORK);
@@ -111,6 +112,7 @@ impl Observer for Local {
 }
 
 struct Scene<'a> {
+    cib: &'a cib::Cib,
     health: &'a Health,
     problems: &'a [Problem],
     live: &'a api::Status,
@@ -186,10 +188,34 @@ impl Scene<'_> {
         let (id, node) = (cib::base_name(&last.resource), &last.node);
         let mut causes =
             members.iter().flat_map(|it| &it.obstacles).map(|it| &it.cause).filter(|it| it.is_failure());
-        let text = causes.next().map_or_else(|| format!("{id} failed on {node}"), Cause::sentence);
+        let text = match causes.next().cloned() {
+            // the message goes out after the recovery
+            Some(Cause::Recovering { resource, node, operation, result, .. }) => {
+                Cause::Failed { resource, node, operation, result, blocked: false }.sentence()
+            }
+            other => other.map_or_else(|| format!("{id} failed on {node}"), |it| it.sentence()),
+        };
         let advice =
             format!("'systole incidents' shows why; after the repair, run 'pcs resource cleanup {id}'");
         Some((last.last_failure?, Trouble { key: "failure".to_owned(), text: plain(&text), advice }))
+    }
+
+    /// See [`Observed::started`].
+    fn started(&self, service: &Service) -> Option<i64> {
+        let action = Some(if service.promotable { "promote" } else { "start" });
+        let on = |host: &String| {
+            let node = self.cib.status.nodes.iter().find(|it| it.uname.as_deref() == Some(host))?;
+            let entries = node
+                .history
+                .iter()
+                .filter(|it| cib::base_name(&it.id) == service.id)
+                .flat_map(|it| &it.entries);
+            entries
+                .filter(|it| it.operation() == action && it.rc_code == Some(0))
+                .filter_map(|it| it.last_rc_change)
+                .min()
+        };
+        if let [host] = &service.hosts[..] { Some(on(host).unwrap_or(0)) } else { None }
     }
 
     fn service(&self, top: &str, members: &[&Service], nodes: &Nodes) -> Observed {
@@ -215,7 +241,11 @@ impl Scene<'_> {
         };
         let is_lost = |node: &String| nodes.faults.contains_key(node);
         let is_fault = causes.iter().filter(|it| !is_planned(it)).any(|it| match it {
-            Cause::LastVote { missing } => missing.iter().any(is_lost),
+            Cause::LastVote { missing } => {
+                let root = problem.and_then(|it| it.root.cause.as_ref());
+                missing.iter().any(is_lost)
+                    || root.and_then(Cause::issue_kind) == Some(api::vital_signs::QUORUM_DEVICE)
+            }
             Cause::Node { node, state: NodeTrouble::Offline } => is_lost(node),
             Cause::FencingAwaited { .. } | Cause::Waiting { .. } => true,
             other => other.is_fault(),
@@ -241,9 +271,12 @@ impl Scene<'_> {
                 "{} has no quorum, and cannot tell whether the other nodes are running",
                 self.live.node
             );
+            let known = self.problems.iter().find(|it| matches!(it.root.cause, Some(Cause::NoQuorum { .. })));
+            let detail =
+                known.and_then(|it| it.root.what.split_once(": ")).map(|it| format!(": {}", plain(it.1)));
             trouble = Some(Trouble {
                 key: "quorum".to_owned(),
-                text,
+                text: text + &detail.unwrap_or_default(),
                 advice: "check the other nodes and the network; run 'systole status' on each".to_owned(),
             });
         }
@@ -253,6 +286,7 @@ impl Scene<'_> {
             name: self.health.name(top).to_owned(),
             condition,
             hosts: Vec::from_iter(hosts),
+            started: members.iter().filter_map(|it| self.started(it)).max(),
             is_ready: members.iter().all(|it| it.failover == Readiness::Ready),
             trouble: trouble.filter(|_| condition != Condition::Planned),
             is_fault,

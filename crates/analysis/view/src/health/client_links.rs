@@ -32,7 +32,7 @@ pub(super) fn issue(node: &Node, id: &str, serves: bool) -> Option<HostIssue> {
             "check the gateway and the path to it",
         ),
         (Some(_), _) => {
-            let text = format!("the link of {id} has only just come back");
+            let text = format!("the link of {id} was lost, and has only just come back");
             (CARRIER, Impact::Risk, text, "wait until it has been stable for up to a minute")
         }
         _ => return None,

@@ -86,7 +86,7 @@ impl Inbox {
             let calls = self.calls(row.from);
             let has_ended =
                 calls.last().map_or(outage.is_none(), |it| matches!(&*it.event, "resolved" | "restarted"));
-            has_ended && self.lines("mail", row.from).len() >= calls.len()
+            has_ended && without_mail(&calls, &self.lines("mail", row.from)).is_none()
         };
         let is_complete = driver.wait(PATIENCE, is_complete)?;
         // a restart has no second message, and the next row must not fall into its incident
@@ -109,10 +109,7 @@ impl Inbox {
         }));
         let count = calls.iter().filter(|it| it.time >= outage.unwrap_or(row.from)).count();
         faults.extend((count > MOST).then(|| format!("there were {count} messages")));
-        let is_mailed = |call: &&Call| {
-            mails.iter().any(|it| it["text"].as_str().is_some_and(|it| it.contains(&call.text)))
-        };
-        faults.extend(calls.iter().find(|it| !is_mailed(it)).map(|it| format!("no mail says: {}", it.text)));
+        faults.extend(without_mail(&calls, &mails).map(|it| format!("no mail says: {}", it.text)));
         grades.judge(Check::WrongOutcome, faults.into_iter().next().map(|it| format!("notifications: {it}")));
         Ok(())
     }
@@ -123,6 +120,12 @@ impl Drop for Inbox {
         let _ = self.server.kill();
         let _ = self.server.wait();
     }
+}
+
+fn without_mail<'c>(calls: &'c [Call], mails: &[Value]) -> Option<&'c Call> {
+    calls
+        .iter()
+        .find(|call| !mails.iter().any(|it| it["text"].as_str().is_some_and(|it| it.contains(&call.text))))
 }
 
 /// The beginning of the first outage: a stop of the server that is no package upgrade, or a long time without an answer.

@@ -26,6 +26,8 @@ const MAX_DELAY: i64 = 600;
 /// A cause that returns within this time makes the next incident last longer.
 const MEMORY: i64 = 1800;
 
+const SEE_INCIDENTS: &str = "'systole incidents' shows what has happened";
+
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Condition {
     #[default]
@@ -46,12 +48,25 @@ pub struct Trouble {
     pub advice: String,
 }
 
+impl Trouble {
+    /// For a message after its end, when its advice no longer applies.
+    fn ended(&self) -> Trouble {
+        Trouble {
+            key: self.key.clone(),
+            text: format!("{} (that is over)", self.text),
+            advice: SEE_INCIDENTS.to_owned(),
+        }
+    }
+}
+
 /// A service, as `status` assesses it now.
 #[derive(Debug, Clone, Default)]
 pub struct Observed {
     pub name: String,
     pub condition: Condition,
     pub hosts: Vec<String>,
+    /// The start or promotion of its copy; 0 if a probe has found that. `None` for several, of which one can restart without an outage.
+    pub started: Option<i64>,
     /// It is known that it can fail over.
     pub is_ready: bool,
     /// Why the condition is not [`Condition::Up`].
@@ -82,6 +97,8 @@ pub struct Record {
     pub(super) is_removed: bool,
     condition: Condition,
     hosts: Vec<String>,
+    /// A later start shows an outage that no node has watched. `None` unless it has run since it was added or enabled.
+    started: Option<i64>,
     /// Failures and fencings up to this time are known.
     known_until: i64,
     incident: Option<Incident>,
@@ -221,9 +238,12 @@ impl Case<'_> {
             Condition::Down | Condition::Unknown if seen.is_fault => seen.trouble.as_ref(),
             _ => is_away.then(of_old_host).flatten(),
         };
-        if let Some(trouble) = trouble.cloned() {
+        // the failure itself says more than the recovery from it
+        let failure = seen.failure.as_ref().filter(|it| it.0 > self.record.known_until).map(|it| &it.1.key);
+        if let Some(trouble) = trouble.filter(|it| Some(&it.key) != failure).cloned() {
             self.pending.trouble = Some(trouble);
         }
+        self.observe_start();
         let is_quiet = self.pending.trouble.is_none() && self.pending.interruptions == 0;
         // a planned move is no news
         if is_quiet && !seen.hosts.is_empty() && (!self.has_moved() || self.nodes.has_planned_work) {
@@ -241,6 +261,27 @@ impl Case<'_> {
             is_calm.then(|| self.pending.calm_since.unwrap_or(now).max(self.pending.stable_since));
     }
 
+    fn observe_start(&mut self) {
+        let seen = self.seen;
+        if seen.hosts.is_empty() {
+            self.record.started.take_if(|_| seen.condition == Condition::Planned);
+            return;
+        }
+        let is_new = std::mem::replace(&mut self.record.started, seen.started)
+            .is_some_and(|it| Some(it) < seen.started);
+        let is_reported = matches!(self.record.condition, Condition::Down | Condition::Unknown);
+        if is_new && !is_reported && (self.pending.trouble.is_some() || !self.nodes.has_planned_work) {
+            self.pending.interruptions = self.pending.interruptions.max(1);
+        }
+    }
+
+    /// Whether it describes an event, or a state that still holds.
+    fn still_applies(&self, trouble: &Trouble) -> bool {
+        let events = self.nodes.fencings.values().chain(&self.seen.failure).map(|it| &it.1);
+        let mut all = events.chain(self.nodes.faults.values()).chain(&self.seen.trouble);
+        all.any(|it| it.key == trouble.key && it.advice == trouble.advice)
+    }
+
     /// Planned work does not end the lack of a standby.
     fn is_well(&self) -> bool {
         self.seen.condition == Condition::Up
@@ -251,9 +292,14 @@ impl Case<'_> {
         let unknown = || Trouble {
             key: "unknown".to_owned(),
             text: "unknown".to_owned(),
-            advice: "'systole incidents' shows what has happened".to_owned(),
+            advice: SEE_INCIDENTS.to_owned(),
         };
-        let (past, present) = (self.pending.trouble.as_ref(), self.seen.trouble.as_ref());
+        let past = self
+            .pending
+            .trouble
+            .as_ref()
+            .map(|it| if self.still_applies(it) { it.clone() } else { it.ended() });
+        let (past, present) = (past.as_ref(), self.seen.trouble.as_ref());
         let is_down = matches!(self.seen.condition, Condition::Down | Condition::Unknown);
         match (past, present) {
             (_, Some(present)) if is_down => present.clone(),
@@ -412,8 +458,8 @@ mod tests {
     use super::*;
 
     /// Each step is `SECONDS CONDITION HOST [WORD...]`; `failed` is a failure at its beginning, `fault` one of the node n1, and `takeover` a
-    /// new tracker. Gives the events of the messages.
-    fn events(steps: &str) -> String {
+    /// new tracker. With `restarted`, the service has a later start.
+    fn entries(steps: &str) -> Vec<Entry> {
         let (mut tracker, mut records, mut now, mut failure, mut sent) =
             (Tracker::default(), BTreeMap::new(), 1000, None, Vec::new());
         let trouble =
@@ -434,6 +480,7 @@ mod tests {
                 name: "web".to_owned(),
                 condition,
                 hosts: Vec::from_iter(Some(words[2].to_owned()).filter(|it| it != "-")),
+                started: Some(has("restarted").into()),
                 is_ready: condition == Condition::Up,
                 trouble: (condition != Condition::Up).then(|| trouble("n1")),
                 is_fault: has("fault") && condition != Condition::Up,
@@ -442,16 +489,33 @@ mod tests {
             let faults = BTreeMap::from_iter(has("fault").then(|| ("n1".to_owned(), trouble("n1"))));
             let nodes = Nodes { faults, has_planned_work: has("work"), ..Nodes::default() };
             for _ in 0..words[0].parse().unwrap() {
-                sent.extend(
-                    tracker
-                        .step(&mut records, std::slice::from_ref(&seen), &nodes, now)
-                        .into_iter()
-                        .map(|it| it.event),
-                );
+                sent.extend(tracker.step(&mut records, std::slice::from_ref(&seen), &nodes, now));
                 now += 1;
             }
         }
-        sent.join(" ")
+        sent
+    }
+
+    fn events(steps: &str) -> String {
+        Vec::from_iter(entries(steps).into_iter().map(|it| it.event)).join(" ")
+    }
+
+    #[test]
+    fn a_new_start_shows_an_outage_that_no_node_has_watched() {
+        assert_eq!(events("60 up n1 restarted takeover"), "restarted");
+        assert_eq!(events("15 unknown - fault work, 60 up n1 restarted work"), "restarted");
+        assert_eq!(events("15 unknown - fault, 60 up n1"), "", "the majority has kept it running");
+        assert_eq!(events("60 up n1 restarted work, 60 up n1 restarted"), "");
+        assert_eq!(events("900 planned -, 60 up n1 restarted"), "");
+        assert_eq!(events("30 down - fault, 30 up n1 restarted"), "down resolved");
+    }
+
+    #[test]
+    fn a_message_gives_no_advice_for_a_fault_that_is_over() {
+        let first = |steps| entries(steps).into_iter().map(|it| [it.cause, it.advice]).next().unwrap();
+        assert_eq!(first("4 down - fault, 60 up n1"), ["n1 (that is over)", SEE_INCIDENTS]);
+        assert_eq!(first("4 down - fault, 60 up n2 fault"), ["n1", ""]);
+        assert_eq!(first("4 down - failed, 60 up n1"), ["failure", ""]);
     }
 
     #[test]
