@@ -59,7 +59,7 @@ impl Group {
         let mut files = Files::new(&folder)?;
         let outcome = thread::scope(|scope| {
             scope.spawn(|| observer.watch(hosts, census));
-            let outcome = self.play_rows(&rows, &mut driver, &mut files, &folder);
+            let outcome = self.play_rows(&rows, &mut driver, &mut files, &folder, binary);
             observer.close();
             outcome
         });
@@ -111,6 +111,7 @@ impl Group {
         driver: &mut Driver<'_>,
         files: &mut Files<'_>,
         folder: &Path,
+        binary: &Path,
     ) -> io::Result<Vec<String>> {
         let known = read("known-faults.list", KnownFaults::parse)?;
         let (mut record, mut total) = (Record::new(&self.name, Manager::Systole), Grades::default());
@@ -124,6 +125,7 @@ impl Group {
             record.truth = driver.observer.truth().clone();
             files.update(driver, driver.cluster.hosts_as()?)?;
             record.save(folder)?;
+            record.read_files(folder, binary, folder)?;
             grades.add(record.grade_step(index));
             let case = format!("{} {}", self.name, row.name);
             print_findings(&case, &grades, &known);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
@@ -18,6 +18,12 @@ const FOLDER: &str = "records";
 
 /// The source that consists of the files of all nodes.
 pub const ALL_NODES: &str = "all nodes";
+
+/// The source that consists of their journals, without fractions of seconds.
+pub const JOURNALS: &str = "whole-second journals";
+
+/// A name and a folder.
+type Source<'n> = (&'n str, PathBuf);
 
 const COPIED: [&str; 3] = ["var/lib/pacemaker/pengine", "var/log/pacemaker", "var/log/corosync"];
 
@@ -93,24 +99,45 @@ fn add_events(state: &Path, copy: &Path) -> io::Result<()> {
     )
 }
 
-/// By source, what `program` says about the files of a run: those of all nodes, and those of each of `alone`. The answers are
-/// also saved in `answers`.
+/// The files of all nodes, and those of each alone.
+pub fn sources<'n>(run: &Path, nodes: &'n [String]) -> Vec<Source<'n>> {
+    let all = run.join(FOLDER);
+    nodes.iter().map(|node| (node.as_str(), all.join(node))).chain([(ALL_NODES, all.clone())]).collect()
+}
+
+/// Writes the journals with whole seconds below `output`, as a plain `journalctl` has them.
+pub fn plain_journals(run: &Path, nodes: &[String], output: &Path) -> io::Result<Source<'static>> {
+    let folder = output.join("journals");
+    fs::create_dir_all(&folder)?;
+    for node in nodes {
+        let journal = fs::read_to_string(run.join(FOLDER).join(node).join("journal.log"))?;
+        let reduced = |line: &str| match line.split_once('.') {
+            Some((time, rest)) if time.len() == "2027-01-01T00:00:00".len() && !time.contains(' ') => {
+                format!("{time}{}", rest.trim_start_matches(|it: char| it.is_ascii_digit()))
+            }
+            _ => line.to_owned(),
+        };
+        fs::write(
+            folder.join(format!("{node}.log")),
+            String::from_iter(journal.split_inclusive('\n').map(reduced)),
+        )?;
+    }
+    Ok((JOURNALS, folder))
+}
+
+/// What `program` says about each source. The answers are also saved in `answers`.
 pub fn incidents(
-    run: &Path,
+    sources: Vec<Source<'_>>,
     program: &Path,
-    alone: &[String],
     answers: &Path,
 ) -> io::Result<BTreeMap<String, Value>> {
-    let all = run.join(FOLDER);
-    let sources = alone.iter().map(|node| (node.as_str(), all.join(node))).chain([(ALL_NODES, all.clone())]);
     fs::create_dir_all(answers)?;
-    let ask = |(name, folder): (&str, std::path::PathBuf)| {
-        println!("reading the files of {name}");
+    let ask = |(name, folder): Source<'_>| {
         let mut command = Command::new(program);
         command.args(["incidents", "--all", "--json"]).arg(folder).env("TZ", "UTC").stderr(Stdio::inherit());
         let answer = command.output()?.stdout;
         fs::write(answers.join(format!("incidents-{}.json", name.replace(' ', "-"))), &answer)?;
         Ok((name.to_owned(), json(&String::from_utf8_lossy(&answer))))
     };
-    sources.map(ask).collect()
+    sources.into_iter().map(ask).collect()
 }

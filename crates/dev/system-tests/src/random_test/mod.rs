@@ -99,7 +99,8 @@ impl Run {
         if record.steps.is_empty() {
             return outcome.map(|()| Vec::new());
         }
-        record.from_files = files::incidents(&folder, binary, &record.truth.nodes, &folder)?;
+        println!("reading the nodes' files");
+        record.read_files(&folder, binary, &folder)?;
         let differences = close(&record, &known);
         if outcome.is_err() || !differences.is_empty() {
             let option = if self.manager == Manager::Pacemaker { " --pacemaker" } else { "" };
@@ -138,7 +139,8 @@ pub fn grade(file: &Path, binary: &Path, output: Option<&Path>) -> io::Result<Ve
     let folder = file.parent().unwrap_or(file);
     // they are from the program that ran on the nodes
     record.steps.iter_mut().for_each(|it| it.incidents.clear());
-    record.from_files = files::incidents(folder, binary, &record.truth.nodes, output.unwrap_or(folder))?;
+    println!("reading the nodes' files");
+    record.read_files(folder, binary, output.unwrap_or(folder))?;
     Ok(close(&record, &known))
 }
 

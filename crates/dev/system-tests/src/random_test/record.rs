@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Manager;
-use super::files::ALL_NODES;
+use super::files::{self, ALL_NODES, JOURNALS};
 use super::setup::TOKEN;
 
 #[derive(Serialize, Deserialize)]
@@ -80,6 +80,16 @@ impl Record {
         fs::rename(folder.join("record.new"), folder.join("record.json"))
     }
 
+    /// Asks `program` for the incidents in the files of this run. The answers are also saved in `answers`.
+    pub fn read_files(&mut self, run: &Path, program: &Path, answers: &Path) -> io::Result<()> {
+        let mut sources = files::sources(run, &self.truth.nodes);
+        if self.manager == Manager::Pacemaker {
+            sources.push(files::plain_journals(run, &self.truth.nodes, answers)?);
+        }
+        self.from_files = files::incidents(sources, program, answers)?;
+        Ok(())
+    }
+
     fn grader(&self, period: Span) -> Grader<'_> {
         let restarts_disturb = self.manager == Manager::Pacemaker;
         Grader::new(
@@ -121,7 +131,7 @@ impl Record {
         }
         for (name, incidents) in &self.from_files {
             let source = format!("the files of {name}");
-            if name == ALL_NODES {
+            if name == ALL_NODES || name == JOURNALS {
                 grader.incidents(&source, incidents);
                 grader.listed_fencings(&source, incidents);
             } else {
