@@ -99,6 +99,7 @@ impl Search<'_> {
             return;
         }
         self.written.extend(unit.written_files());
+        self.written.extend(Some(PathBuf::from(unit.get("PIDFile"))).filter(|it| it.is_absolute()));
         self.files.data.extend(unit.open_data());
         for (base, property) in
             policy::STATE.into_iter().zip(["CacheDirectory", "StateDirectory", "LogsDirectory"])
@@ -296,11 +297,14 @@ impl Search<'_> {
                 .untested
                 .insert(format!("{} {reason}, and is neither compared nor copied", path.display()));
         }
-        let is_log = ["log", "pid"].contains(&ending(path)) || name(path).ends_with("_log");
+        let last_word = name(path).rsplit(['.', '_', '-']).next().unwrap_or_default();
+        // a plain 'log' is usually a directory
+        let is_created =
+            name(path) != "log" && ["log", "pid", "pidfile", "lock", "lockfile"].contains(&last_word);
         if policy::is_state(path) {
             self.require_directory(&PathBuf::from_iter(path.iter().take(4)));
         }
-        if is_log || self.written.contains(path) {
+        if is_created || self.written.contains(path) {
             path.parent().iter().for_each(|it| self.require_directory(it));
         } else if !(policy::is_state(path) || policy::is_container(path) || is_file && self.is_data(path)) {
             self.add(path, Role::Other);

@@ -34,7 +34,7 @@ fn the_search_follows_names_and_links() {
     };
     write(
         "conf/main",
-        "include @/more/*.conf\nkey @/live/a.pem\nroot @/pages\nlog @/logs/a.log\nusers /etc/shadow\nx @/mounted/a.conf",
+        "include @/more/*.conf\nkey @/live/a.pem\nroot @/pages\nlog @/logs/a.log\npid @/logs/pid\nlock @/logs/a.lock\nusers /etc/shadow\nx @/mounted/a.conf",
     );
     for name in [
         "conf/main.bak",
@@ -43,6 +43,8 @@ fn the_search_follows_names_and_links() {
         "more/b.txt",
         "pages/index.html",
         "logs/a.log",
+        "logs/pid",
+        "logs/a.lock",
         "mounted/a.conf",
     ] {
         write(name, "");
