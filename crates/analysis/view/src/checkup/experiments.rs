@@ -50,10 +50,11 @@ pub(super) fn moves_back(configuration: &Configuration, model: &Model, now: Cloc
     let has_stickiness = BTreeSet::from_iter(
         model.resources.iter().filter(|it| it.1.meta.get(STICKINESS).is_some()).map(|it| model.root_of(it.0)),
     );
-    let mut wishes = BTreeMap::<NodeId, Vec<(&str, Score)>>::new();
-    for ((id, node), score) in preferences(model) {
+    let mut wishes = BTreeMap::<NodeId, Vec<(ResourceId, Score)>>::new();
+    let preferences = preferences(model);
+    for (&(id, node), &score) in &preferences {
         if score > Score::ZERO && !has_stickiness.contains(&id) && !model.resources[id].is_fence_device {
-            wishes.entry(node).or_default().push((&model.resources[id].configured_id, score));
+            wishes.entry(node).or_default().push((id, score));
         }
     }
     let mut scores = BTreeMap::<&str, i32>::new();
@@ -71,9 +72,15 @@ pub(super) fn moves_back(configuration: &Configuration, model: &Model, now: Cloc
         trial.settle();
         let with = Cib::from_document(trial.document()).0;
         let [without, with] = [&without, &with].map(|it| planned(it, now));
-        for (id, score) in wishes {
+        for (resource, score) in wishes {
+            let id = &*model.resources[resource].configured_id;
             let (away, back) = (hosts(&without, id), hosts(&with, id));
-            if back.contains(&*node.name) && !away.is_subset(&back) {
+            // between equal preferences, something else has moved it, such as a promotion score that an agent would change
+            let mut left =
+                model.nodes.iter().filter(|it| away.contains(&*it.1.name) && !back.contains(&*it.1.name));
+            if back.contains(&*node.name)
+                && left.any(|it| preferences.get(&(resource, it.0)).is_none_or(|it| *it < score))
+            {
                 scores.entry(id).and_modify(|it| *it = score.value().max(*it)).or_insert(score.value());
             }
         }
@@ -220,5 +227,11 @@ mod tests {
     fn only_a_preference_that_moves_a_resource_back_is_told() {
         assert_eq!(topics("", &prefers("vip", "a", "50")), [Topic::MovesBack]);
         assert_eq!(topics("", &(prefers("vip", "a", "50") + &prefers("vip", "b", "50"))), []);
+        let anchor = "<primitive id='x' class='lsb' type='x'><meta_attributes id='m'>\
+                      <nvpair id='k' name='resource-stickiness' value='0'/></meta_attributes></primitive>";
+        let follows = "<rsc_colocation id='c' rsc='vip' with-rsc='x' score='INFINITY'/>".to_owned();
+        let constraints =
+            [follows, prefers("x", "a", "9"), prefers("vip", "a", "50"), prefers("vip", "b", "50")];
+        assert_eq!(topics(anchor, &constraints.concat()), []);
     }
 }
