@@ -405,6 +405,18 @@ fn the_reference_clusters_fail_over_as_they_did_on_real_hosts() {
 }
 
 #[test]
+fn the_standby_of_a_pair_takes_over_only_if_it_has_all_commits() {
+    let cib = include_str!("../../../dev/test-data/reference/database-pair-port-blocked.xml");
+    let after_loss = |cib: &str| ends(&after(&load(cib, None).0, Power, "node1"));
+    assert_eq!(after_loss(cib), "postgresql-clone: node2; postgresql-address: node2");
+    let why = "only node1 is known to have all commits of postgresql: node2 is not streaming";
+    assert_eq!(
+        after_loss(&cib.replace(" stands-alone", "")),
+        format!("postgresql-clone: {why}; postgresql-address: {why}")
+    );
+}
+
+#[test]
 fn fast_detection_takes_the_monitor_interval_out_of_a_crash() {
     let (cluster, start) = begin(&[FENCE, WEB, STICKY, "rsc_defaults fast-detection=true"], "web|", None);
     assert_down_for(&after(&cluster, Service, "web"), 200 + 2000);

@@ -166,9 +166,15 @@ impl Rehearsal {
         {
             let Some(place) = watch.places.get(id).filter(|it| !it.promoted.is_empty()) else { continue };
             if let Some(why) = database.obstacle_with(|it| place.active.contains(&it.node)) {
-                let service = catalog.services[part.service].0.clone();
-                outcome.outages.retain(|it| it.service != service);
-                outcome.outages.push(Outage { service, time: None, nodes: Vec::new(), why: Some(why) });
+                for service in part.dependents.iter().map(|it| catalog.services[*it].0.clone()) {
+                    outcome.outages.retain(|it| it.service != service);
+                    outcome.outages.push(Outage {
+                        service,
+                        time: None,
+                        nodes: Vec::new(),
+                        why: Some(why.clone()),
+                    });
+                }
                 (outcome.verdict, outcome.unknown_because) = (Verdict::Fails, None);
             }
         }

@@ -40,6 +40,8 @@ pub(super) struct Part {
     pub needs_peers: Option<&'static str>,
     /// What the PostgreSQL agent has reported before any failure.
     pub database: Option<view::health::database::Database>,
+    /// Of such a database: its service, and those that have to run with it.
+    pub dependents: BTreeSet<usize>,
     /// Permanent constraints allow it only where it runs, so it is meant to go down with that host.
     pub is_bound: bool,
     /// Its crash raises an alarm of `fast-detection`.
@@ -132,6 +134,7 @@ impl Part {
                 let instances = top.children.iter().map(|it| &model.resources[*it]);
                 instances.filter(|it| it.active_on.contains(&node)).map(|it| it.current_role).max()
             }),
+            dependents: BTreeSet::new(),
             is_bound: false,
             is_watched: it.fast_detection && it.managed,
             is_watch_unreported: false,
@@ -166,6 +169,21 @@ impl Catalog {
             catalog.collect(model, top);
         }
         catalog
+    }
+
+    /// `model` is scheduled.
+    pub fn find_dependents(&mut self, model: &Model<'_>) {
+        let subjects = view::health::subjects::Subjects::of(model);
+        for (index, subject) in subjects.all.iter().enumerate() {
+            if self.parts.get(&subject.id).is_some_and(|it| it.database.is_some()) {
+                let parts = subjects
+                    .with_dependents([index])
+                    .into_iter()
+                    .filter_map(|it| self.parts.get(&subjects.all[it].id));
+                let services = parts.filter(|it| it.runs()).map(|it| it.service).collect();
+                self.parts.entry(subject.id.clone()).and_modify(|it| it.dependents = services);
+            }
+        }
     }
 
     fn collect(&mut self, model: &mut Model<'_>, id: ResourceId) {

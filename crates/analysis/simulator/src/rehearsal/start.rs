@@ -190,6 +190,11 @@ impl Base {
         for id in health::bound(model.cib, conditions.now.into()) {
             catalog.parts.entry(id).and_modify(|it| it.is_bound = true);
         }
+        if catalog.parts.values().any(|it| it.database.is_some()) {
+            catalog.find_dependents(
+                &scheduler::plan(model.cib, conditions.now.into(), PlanOptions::default()).model,
+            );
+        }
         let long_monitors = LongMonitors::of(configuration);
         let connections = model.nodes.values().filter_map(|node| node.connection);
         let monitors = connections.flat_map(|id| scheduler::state::operations(model, id).iter());

@@ -17,6 +17,8 @@ use crate::why::run::Run;
 use crate::why::search::here;
 use crate::why::{Cause, DatabaseTrouble};
 
+const CHECK_NETWORK: &str = "check the network and pg_hba.conf between the members";
+
 #[derive(Clone, Debug, PartialEq)]
 pub struct Database {
     /// Of the primitive.
@@ -185,9 +187,9 @@ impl Database {
         let has_one_copy = self.commits() == Some(Commits::OneCopy);
         let counts = |it: &&Member| is_left(it) && (it.is_primary() || it.votes() || it.is_unknown());
         let (left, needed) = (self.members.iter().filter(counts).count(), self.majority());
-        let unfit = self.standbys().filter(|it| {
-            if is_pair { self.is_in_sync(it) == Some(false) } else { !it.votes() && !it.is_unknown() }
-        });
+        // an heir that has stopped streaming still has all commits, because they wait for it
+        let is_fit = |it: &Member| it.votes() && (!is_pair || it.current().is_some_and(|it| it.stands_alone));
+        let unfit = self.standbys().filter(|it| !is_fit(it) && !it.is_unknown());
         let unfit = Vec::from_iter(unfit.map(|it| match it.streams() {
             true => format!("{} is not yet confirmed to have all commits", it.node),
             false => format!("{} is {}", it.node, it.describe()),
@@ -233,6 +235,10 @@ impl Database {
         match (member.problem(), member.role) {
             (Some((.., remedy)), _) => remedy,
             (None, None) => format!("bring {} back into service", member.node),
+            // the agent has found no primary, and nothing to repair
+            (None, Some(_)) if member.state() == Stage::Waiting.name() => {
+                format!("if this lasts, {CHECK_NETWORK}")
+            }
             (None, Some(_)) => {
                 "wait: the agent repairs it, and 'systole database status' shows the progress".to_owned()
             }
@@ -248,12 +254,7 @@ impl Database {
                 if self.primary().is_some() =>
             {
                 let text = format!("{id} on {node} cannot reach the primary");
-                return Some(self.cause(
-                    node,
-                    DatabaseTrouble::Fault,
-                    text,
-                    "check the network and pg_hba.conf between the members",
-                ));
+                return Some(self.cause(node, DatabaseTrouble::Fault, text, CHECK_NETWORK));
             }
             Problem::NoMajority => {
                 (DatabaseTrouble::NoMajority, format!("the promotion of {id} on {node} waits: {text}"))

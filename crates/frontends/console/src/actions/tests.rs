@@ -180,6 +180,18 @@ fn what_ran_on_a_lost_node_is_not_shown_as_healthy() {
 }
 
 #[test]
+fn a_database_whose_commits_wait_is_not_shown_as_healthy() {
+    let cib = include_str!("../../../../dev/test-data/reference/database-pair-port-blocked.xml");
+    let scene = scene(xml::Document::parse(cib).unwrap());
+    let page = json!(crate::pages::overview::overview(&scene, None, 0));
+    for id in ["postgresql-clone", "postgresql-address"] {
+        let row = page["rows"].as_array().unwrap().iter().find(|it| it["id"] == id).unwrap();
+        assert_eq!(row["tone"], "bad", "{row}");
+    }
+    assert!(json!(crate::pages::attention::problems(&scene)).to_string().contains("check the network"));
+}
+
+#[test]
 fn a_safeguard_gets_an_explanation_and_no_button() {
     let text = "location net a rule -inf: not_defined pingd";
     let problems =

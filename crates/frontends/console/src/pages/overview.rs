@@ -155,6 +155,10 @@ fn add_health(row: &mut Row, scene: &Scene) {
         } else if let Some(issue) = health.outage(service) {
             row.tone = Tone::Bad;
             row.note.get_or_insert_with(|| scene.mask.text(&issue.short()));
+        } else if service.is_down() && row.tone == Tone::Good {
+            // it runs, but serves nobody
+            row.tone = Tone::Bad;
+            row.note = service.obstacles.first().map(|it| scene.mask.text(&it.short()));
         } else if health
             .risks
             .iter()
