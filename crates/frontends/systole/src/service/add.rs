@@ -99,14 +99,14 @@ pub(super) fn add(arguments: &Add) -> Result<(), Problem> {
     let mut session = Session::open(None)?;
     let unchanged = |problem: Problem| problem.followed_by("Nothing was changed.");
     let configuration = Configuration::new(session.cib()?);
-    let plan = arguments.plan(&mut session, &configuration).map_err(unchanged)?;
-    if let Some(reason) = &plan.unchecked {
-        return Err(unchanged(Problem::new(exit::ERROR, format!("the hosts cannot be checked: {reason}"))));
-    }
     if arguments.unit().starts_with("postgresql") {
         eprintln!(
             "Note: this runs one server at a time. For replicated copies, use 'systole database add postgresql'."
         );
+    }
+    let plan = arguments.plan(&mut session, &configuration).map_err(unchanged)?;
+    if let Some(reason) = &plan.unchecked {
+        return Err(unchanged(Problem::new(exit::ERROR, format!("the hosts cannot be checked: {reason}"))));
     }
     let mut watch = crate::steps::watch(&mut session, arguments.timeout);
     let tried = plan.try_out(&mut watch).map_err(unchanged)?;
