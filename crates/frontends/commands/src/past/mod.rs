@@ -69,7 +69,17 @@ impl Past {
         let cib =
             live.map(|it| (it, clock::now().timestamp())).or(saved.as_ref().map(|(it, time)| (it, *time)));
         let own = own_events(&report);
+        let pacemakers =
+            cib.filter(|it| crate::pacemaker::has_written(it.0)).map(|it| it.1.unsigned_abs() * 1000);
         let mut past = match own.last().map(|it| it.time_ms) {
+            Some(last) if pacemakers > Some(last) => {
+                let mut past = timeline::reconstruct(&report, cib, live.is_some());
+                past.unknown.push(format!(
+                    "what Systole did until {}, before Pacemaker took over. Read its events.jsonl alone for that",
+                    clock::universal_time((last / 1000).cast_signed())
+                ));
+                past
+            }
             Some(last) => {
                 let end_ms = cib.map_or(last, |(_, time)| last.max(time.unsigned_abs() * 1000));
                 let mut past = Past {

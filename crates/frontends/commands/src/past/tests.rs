@@ -164,3 +164,15 @@ const WORDS: [&str; 26] = [
     "ü",
     "#",
 ];
+
+#[test]
+fn old_events_do_not_hide_what_happened_after_the_way_back_to_pacemaker() {
+    let version = "<crm_config><cluster_property_set id='s'><nvpair id='v' name='dc-version' value='2.1.5'/></cluster_property_set></crm_config>";
+    let mut files = lost_host();
+    files.iter_mut().for_each(|it| it.1 = it.1.replace("<crm_config/>", version));
+    let expected = causes(&files);
+    let event = r#"{"sequence":1,"time_ms":1600000000000,"node":"node1","severity":"notice","kind":"daemon","message":"m","fields":{}}"#;
+    files.push(("events.jsonl", format!("{{\"format\":1}}\n{event}\n")));
+    assert!(!expected.is_empty());
+    assert_eq!(causes(&files), expected);
+}
