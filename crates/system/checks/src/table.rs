@@ -1,4 +1,4 @@
-//! What the parameters of agents mean. The format is in `docs/operate/health.md`.
+//! What the parameters of agents mean. The format is in `docs/reference/files.md`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -322,7 +322,7 @@ impl Table {
                     &path,
                     Impact::Risk,
                     format!("{path} is invalid ({error})"),
-                    "correct it (docs/operate/health.md)",
+                    "correct it (docs/reference/files.md)",
                 )
             };
             issues.extend(error.map(issue));

@@ -75,7 +75,7 @@ fn option(it: &OptionInfo) -> [String; 4] {
         (true, it.description),
         (!it.details.is_empty(), it.details),
         (!it.legacy.is_empty(), &legacy),
-        (it.generated, "Set by the cluster"),
+        (it.generated && !it.details.starts_with("Set by the cluster"), "Set by the cluster"),
         (it.deprecated, "Deprecated"),
     ];
     let text =

@@ -186,11 +186,11 @@ pub static CLUSTER_OPTIONS: &[OptionInfo] = &[
     option("fencing-loop-action", SelectIgnoringCase(&["report", "keep-out"]), "report", "What to do with a node that is fenced twice in a row for the same cause right after joining")
         .details("keep-out: it may not join again until 'pcs stonith history cleanup NODE'."),
     option("fencing-tie-breaker", Boolean, "false", "Let exactly one of two nodes survive a split")
-        .details("The node that serves less waits for priority-fencing-delay, or 5 s if that is not set, before it fences. A node that has lost its clients' link waits longer. With a third vote, neither waits. 'systole cluster init' and 'systole fence setup' turn it on."),
+        .details("The node that serves less waits for priority-fencing-delay, or 5 s, before it fences. A node without its clients' link waits longer. With a third vote, neither waits. 'systole cluster init' and 'systole fence setup' turn it on."),
     option("early-fencing", SelectIgnoringCase(&["no", "if-off"]), "no", "Query a silent host's power state before Corosync declares it lost")
         .details("if-off: a silent host counts as fenced if its power switch or BMC reports that it is off, and recovery after a reboot begins as soon as the host is off. Needs 'systole fence test NODE' for each node."),
     option("early-fencing-hurry", Boolean, "false", "End Corosync's wait for a host that early fencing found off")
-        .details("Makes recovery from a power loss independent of the token. Needs early-fencing=if-off, and has no effect where hosts have watchdogs."),
+        .details("Makes recovery from a power loss independent of the token. Needs early-fencing=if-off, and has no effect with watchdogs or DLM."),
     option("interlock", SelectIgnoringCase(&["warn", "enforce"]), "enforce", "Whether a start needs proof that the resource is absent everywhere else")
         .details("enforce: a start, promotion or migration without that proof is refused, and the cluster probes or fences to obtain it. warn: it runs, and an event names the missing proof."),
     option("load-threshold", Percentage, "80%", "CPU load above which a node runs fewer operations in parallel"),
