@@ -1,5 +1,7 @@
 //! Replicated PostgreSQL servers, according to what `ocf:systole:postgresql` publishes on each node.
 
+use std::collections::BTreeMap;
+
 use cib::nvpair::{self, Values};
 use cib::rule::RuleInput;
 use cib::status::HistoryEntry;
@@ -369,6 +371,19 @@ pub(super) fn note(run: &Run<'_>, services: &mut [Service]) {
             }
         }
     }
+}
+
+/// By subject, what speaks against the failover of a database. That also holds for the services that have to run with it.
+pub(super) fn against_failovers(run: &Run<'_>, subjects: &Subjects) -> BTreeMap<usize, Cause> {
+    let mut all = BTreeMap::new();
+    for (index, subject) in subjects.all.iter().enumerate() {
+        if let Some(cause) =
+            Database::of_instances(run, &subject.instances).and_then(|it| it.against_failover())
+        {
+            all.extend(subjects.with_dependents([index]).into_iter().map(|it| (it, cause.clone())));
+        }
+    }
+    all
 }
 
 /// The repairs that are under way by themselves.

@@ -43,6 +43,7 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
         }
     }
     let affordable = work_limit / (run.model.nodes.len() * run.model.resources.len()).max(1);
+    let verdicts = super::database::against_failovers(run, &evidence.subjects);
     let mut found: BTreeMap<usize, BTreeSet<Obstacle>> = BTreeMap::new();
     for (number, (host, indexes)) in by_host.into_iter().enumerate() {
         let hosted: Vec<&Service> = indexes.iter().map(|index| &services[*index]).collect();
@@ -60,8 +61,7 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
             let of_hosts = evidence.obstacles(run, subjects[&*services[index].id], host, &targets);
             let own = own.into_iter().map(|it| as_forecast(run, it, &bound));
             // the agent's own verdict follows below, and says more than the missing score
-            let has_verdict =
-                services[index].database.as_ref().is_some_and(|it| it.against_failover().is_some());
+            let has_verdict = verdicts.contains_key(&subjects[&*services[index].id]);
             let own = own.filter(|it| !has_verdict || !matches!(it.cause, Cause::Database { .. }));
             found.entry(index).or_default().extend(own.chain(of_hosts).chain(common.iter().cloned()));
         }
@@ -70,7 +70,7 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
         let service = &mut services[index];
         let standby =
             super::standby::missing(run, &service.instances).filter(|_| service.obstacles.is_empty());
-        let database = service.database.as_ref().and_then(super::database::Database::against_failover);
+        let database = verdicts.get(&subjects[&*service.id]).cloned();
         let stale = super::storage::stale_copies(run, &service.instances);
         let waits = run.facts.waiting.iter().filter(|it| it.needs_administrator && it.names(&service.id));
         let causes = standby.into_iter().chain(database).chain(stale).chain(waits.map(ClusterWait::cause));

@@ -201,6 +201,21 @@ fn the_states_of_real_clusters_are_explained() {
 }
 
 #[test]
+fn the_address_of_a_database_can_fail_over_only_with_it() {
+    let saved = include_str!("../../../../dev/test-data/reference/database-pair-port-blocked.xml");
+    for (standby, is_blocked) in [("streaming votes stands-alone", false), ("streaming votes", true)] {
+        let text = saved
+            .replace("commits=blocked", "commits=replicated")
+            .replace("waiting votes stands-alone", standby);
+        let (cib, _) = cib::Cib::from_document(&xml::Document::parse(&text).unwrap());
+        let health = view::health::assess(&cib, cib::iso8601::Zone::UTC.at(0).into(), &Facts::default());
+        let blocked =
+            health.services.iter().map(|it| matches!(it.failover, view::why::Readiness::Blocked(_)));
+        assert_eq!(Vec::from_iter(blocked), [is_blocked; 2], "{standby}");
+    }
+}
+
+#[test]
 fn a_resource_names_the_running_action_that_it_waits_for() {
     let case = |constraints: &str, readers: &[&str]| {
         let pending = vec![cluster_types::PendingOperation {
