@@ -221,6 +221,17 @@ fn lives(pid: u32) -> bool {
     fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| !stat.contains(") Z "))
 }
 
+/// Like [`Child::try_wait`], for a command that may run while its container shuts down. systemd then stops all processes for a moment.
+/// `nsenter` stops with its child, and the container could not end until that is continued.
+pub fn try_wait(command: &mut Child) -> io::Result<Option<std::process::ExitStatus>> {
+    use rustix::process::{Pid, Signal, kill_process};
+    let status = command.try_wait()?;
+    if status.is_none() {
+        kill_process(Pid::from_child(command), Signal::CONT)?;
+    }
+    Ok(status)
+}
+
 /// A container's own cgroups, below those of this process in the hierarchies that systemd uses. In shared ones, each
 /// systemd would remove the cgroups of the others' services.
 fn cgroups(name: &str) -> io::Result<String> {

@@ -373,7 +373,7 @@ impl<'a> Driver<'a> {
 
     fn reap(&mut self) -> io::Result<()> {
         for mut job in std::mem::take(&mut self.jobs) {
-            match job.child.try_wait()? {
+            match test_support::container::try_wait(&mut job.child)? {
                 None => self.jobs.push(job),
                 Some(status) if status.success() => {
                     self.close(|it| {
