@@ -32,6 +32,8 @@ pacemaker-remote
 sbd bzip2 ufw
 corosync-qdevice corosync-qnetd
 keepalived iputils-ping
+dbus-broker
+iputils-arping bc
 ";
 
 /// More for machines with Pacemaker: its clients.
