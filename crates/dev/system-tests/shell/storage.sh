@@ -33,8 +33,9 @@ can_promote() { [[ $(crm_attribute -N "$1" -n master-disk -l reboot -Gq) == 1000
 # The last exit code of the fence handler: 4 if it found the peer alive, 7 if fenced, 5 if it gave up waiting.
 handler_result() { dmesg | grep 'fence-peer helper returned' | tail -n 1; }
 
+# The file system's lock space has so many. OCFS2 names it by its UUID, and those of LVM begin with lvm.
 dlm_members() {
-    local members=(/sys/kernel/config/dlm/cluster/spaces/data/nodes/*)
+    local members=(/sys/kernel/config/dlm/cluster/spaces/[!l]*/nodes/*)
     [[ -e ${members[0]} && ${#members[@]} == "$1" ]]
 }
 
