@@ -11,14 +11,15 @@ use crate::passes::Passes;
 use crate::sources::Scope;
 use crate::{console, queue, release, searches, system, test, unit};
 
-/// Parts of the names of system tests that are steps of their own: they need an idle machine, or only measure.
-const BESIDE_THE_GATE: [&str; 9] = [
+/// Parts of the names of system tests that are steps of their own: they need an idle machine or a large disk, or only measure.
+const BESIDE_THE_GATE: [&str; 10] = [
     "vms::",
     "-vms",
     "-outage",
     "downtime",
     "setup-time",
     "::figures",
+    "database::large",
     "lab::idle",
     "lab::hundred",
     "lab::thousand",
