@@ -20,6 +20,7 @@ mod query;
 mod server;
 mod settings;
 mod setup;
+mod slow_logins;
 mod unit;
 mod vote;
 

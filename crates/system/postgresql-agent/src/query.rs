@@ -11,7 +11,7 @@ use postgresql_types::Database;
 use crate::instance::Instance;
 use crate::notes::Durable;
 use crate::psql::{Session, conninfo, quoted};
-use crate::server;
+use crate::{server, slow_logins};
 
 /// The database role of the agent, and of replication.
 pub const ROLE: &str = "systole";
@@ -76,16 +76,19 @@ impl Status {
 }
 
 impl Instance {
+    fn address<'a>(&'a self, member: &'a str) -> &'a str {
+        self.database.member(member).map_or(member, |it| &it.address)
+    }
+
     /// For the server of another member. TLS is used if that has it.
     pub fn conninfo(&self, member: &str, application: &str, more: &[(&str, &str)]) -> String {
-        let host = self.database.member(member).map_or(member, |it| &it.address);
         let tcp = [
             ("keepalives_idle", "2"),
             ("keepalives_interval", "2"),
             ("tcp_user_timeout", "10000"),
             ("gssencmode", "disable"),
         ];
-        self.login(host, application, &[&tcp, more].concat())
+        self.login(self.address(member), application, &[&tcp, more].concat())
     }
 
     fn login(&self, host: &str, application: &str, more: &[(&str, &str)]) -> String {
@@ -114,7 +117,9 @@ impl Instance {
                 true => self.login(&server::socket(self)?, "systole-agent", &more),
                 false => self.conninfo(member, "systole-agent", &more),
             };
-            Session::open(&self.layout().bindir, &conninfo, timeout)
+            slow_logins::with_timeout(self.address(member), self.layout().port, timeout, |timeout| {
+                Session::open(&self.layout().bindir, &conninfo, timeout)
+            })
         };
         let session = match access {
             Access::Replication => open("database"),
