@@ -31,7 +31,7 @@ pub enum Role {
     Certificate,
     /// A link to something that is neither compared nor copied.
     Link,
-    /// A table that was built from the file beside it. Equal tables have different bytes.
+    /// A table that was built from the file beside it, or Diffie-Hellman parameters. Equivalent ones have different bytes.
     Compiled,
     /// It must exist, and is not copied: a host's identity, a shared system file, or a file that the service writes.
     Other,

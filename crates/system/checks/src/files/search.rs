@@ -265,6 +265,12 @@ impl Search<'_> {
         let (is_binary, text) = (content.contains(&0), String::from_utf8_lossy(&content));
         let role =
             match () {
+                // packages generate them on each host, and any will do
+                () if text.starts_with("-----BEGIN DH PARAMETERS")
+                    && text.matches("-----BEGIN").count() == 1 =>
+                {
+                    Role::Compiled
+                }
                 () if policy::is_pem(&content) => Role::Certificate,
                 () if policy::is_state(real) && policy::ban(real, false).is_some() => return,
                 () if policy::has_certificate_name(path) && is_binary => Role::Certificate,
@@ -277,7 +283,7 @@ impl Search<'_> {
             };
         self.add(path, role);
         let is_unit = path.starts_with("/etc/systemd");
-        if role != Role::Certificate
+        if !policy::is_pem(&content)
             && !is_binary
             && !is_unit
             && !self.seeds.is_literal

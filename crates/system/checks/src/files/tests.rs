@@ -50,6 +50,7 @@ fn the_search_follows_names_and_links() {
         write(name, "");
     }
     write("archive/a1.pem", PEM);
+    write("conf/dh", &PEM.replace("PRIVATE KEY", "DH PARAMETERS"));
     fs::create_dir(at("live")).unwrap();
     symlink("../archive/a1.pem", at("live/a.pem")).unwrap();
     symlink("/etc/passwd", at("conf/stolen")).unwrap();
@@ -73,6 +74,7 @@ fn the_search_follows_names_and_links() {
         "/etc/passwd Other",
         "/etc/shadow Other",
         "archive/a1.pem Certificate",
+        "conf/dh Compiled",
         "conf/main Config",
         "conf/stolen Link",
         "live/a.pem Certificate",
