@@ -66,12 +66,17 @@ pub(super) fn align(runs: &mut [Run<'_>]) {
 /// With the span of each entry.
 fn divide<'e>(runs: &[Run<'e>]) -> (Vec<Span<'e>>, Vec<usize>) {
     let (mut spans, mut of_entries) = (Vec::new(), Vec::new());
+    let (mut daemon, mut previous) = (None, None);
     for run in runs {
-        let mut previous = None;
+        // the excerpts of one daemon follow each other, and share its uptime
+        let own = run.entries.first().and_then(|it| it.position).map(|it| (run.node, it.incarnation));
+        if std::mem::replace(&mut daemon, own) != own {
+            previous = None;
+        }
         for (index, entry) in run.entries.iter().enumerate() {
             let zero = entry.position.and_then(|it| it.uptime_ms).map(|it| entry.seen_ms.wrapping_sub(it));
             let step = previous.zip(zero).map(|(old, new)| difference(old, new));
-            let step = step.filter(|it| it.unsigned_abs() >= MIN_SKEW);
+            let step = step.filter(|it| index == 0 || it.unsigned_abs() >= MIN_SKEW);
             if index == 0 || step.is_some() {
                 let (first_ms, new) = (entry.seen_ms, spans.len());
                 spans.push(Span {
