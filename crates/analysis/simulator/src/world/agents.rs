@@ -334,7 +334,7 @@ impl World {
                 self.falsely_fenced.extend(survivor);
             } else if run.agent == STORAGE_SWITCH {
                 self.ports_switched.push((target.clone(), format!("{} {}", run.device, run.action)));
-            } else if !self.sbd.is_unusable(&run.agent, self.id(target)) {
+            } else if !self.sbd.has_missed(&run.agent, self.id(target), process.began) {
                 self.switch(id, &run.device, &run.action, target);
             }
         }

@@ -9,12 +9,15 @@ use super::World;
 
 const AGENT: &str = "fence_sbd";
 
+/// sbd reads its slot at this interval, in milliseconds.
+const LOOP: u64 = 1000;
+
 #[derive(Clone, Debug, Default)]
 pub struct Sbd {
     /// Of the watchdog, in milliseconds; `None` without sbd.
     pub timeout: Option<u64>,
-    /// The hosts that have lost the disk since their boot, each with the last time at which it was healthy.
-    pub without_disk: BTreeMap<NodeId, (u64, HealthCheck)>,
+    /// The hosts that have lost the disk since their boot, each with the time of that and the last time at which it was healthy.
+    pub without_disk: BTreeMap<NodeId, (u64, u64, HealthCheck)>,
 }
 
 impl Sbd {
@@ -27,13 +30,18 @@ impl Sbd {
     pub(super) fn is_unusable(&self, agent: &str, host: NodeId) -> bool {
         agent == AGENT && self.without_disk.contains_key(&host)
     }
+
+    /// Whether this agent is sbd's, and the host has lost the disk before it could read a message of this time.
+    pub(super) fn has_missed(&self, agent: &str, host: NodeId, written: u64) -> bool {
+        agent == AGENT && self.without_disk.get(&host).is_some_and(|(lost, ..)| *lost < written + LOOP)
+    }
 }
 
 impl World {
     /// The hosts whose sbd has stopped feeding the watchdog for too long.
     pub(crate) fn starved_by_sbd(&mut self) -> Vec<String> {
         let mut starved = Vec::new();
-        for (id, (fed, check)) in &mut self.sbd.without_disk {
+        for (id, (_, fed, check)) in &mut self.sbd.without_disk {
             let host = &self.hosts[id];
             let near =
                 self.hosts.values().filter(|it| it.powered && self.bus.part(it.id) == self.bus.part(*id));

@@ -65,7 +65,13 @@ impl Player {
                 let id = world.id(node);
                 match works {
                     true => _ = world.sbd.without_disk.remove(&id),
-                    false => _ = world.sbd.without_disk.entry(id).or_insert((world.time, Default::default())),
+                    false => {
+                        _ = world.sbd.without_disk.entry(id).or_insert((
+                            world.time,
+                            world.time,
+                            Default::default(),
+                        ))
+                    }
                 }
             }
             HostEvent::DiskFull(node, is_full) => world.set_disk_full(node, *is_full),
