@@ -38,7 +38,11 @@ enum Lab {
 #[derive(Subcommand)]
 enum Bench {
     /// Measure the release build, and write the tables of BENCHMARKS.md (root, an idle machine)
-    All,
+    All {
+        /// Default: all
+        #[arg(value_parser = page::TABLES)]
+        tables: Vec<String>,
+    },
     /// CPU time and memory of one node's manager in a large cluster on Corosync (root)
     ///
     /// Resources are added, node attributes change, and the DC loses power and rejoins. A needless stop or fencing, or a
@@ -76,7 +80,7 @@ fn run(command: Command) -> Result<bool, String> {
         Command::Lab { series: Some(Lab::Series(series)), .. } => series.run(root),
         Command::Lab { options, .. } => Ok(lab::run(root, &options)),
         Command::Bench(bench) => match bench {
-            Bench::All => page::run(root),
+            Bench::All { tables } => page::run(root, &tables),
             Bench::Scale(options) => scale::run(root, &options),
             Bench::Scheduler(options) => bench::scheduler(root, &options).map(|()| true),
             Bench::Endurance(options) => bench::endurance::run(root, &options).map(|()| true),

@@ -40,7 +40,8 @@ cargo xtask COMMAND
   test --full [--ci]          also what is too slow for CI: release build, packages, all system tests and
                               console journeys, more seeds; resumes while the sources are unchanged
   release                     make the release that Cargo.toml names: samples, changelog, gate, packages, tag (root)
-  bench all                   measure the release build, and write the tables of BENCHMARKS.md (root, an idle machine)
+  bench all [TABLE...]        measure the release build, and write the tables of BENCHMARKS.md (root, an idle machine):
+                              web, postgresql, manager, scale
   bench scheduler [--runs N] [--only TEXT] [--limit SECONDS]
                               one scheduler run of generated clusters, side by side with the reference
   bench incidents             a report with 4,000 scheduler inputs, beside the reference's crm_simulate on each

@@ -112,18 +112,18 @@ fn without_version(text: &str) -> String {
 
 /// False for the scripts and data of other system tests, and for pages that this one does not type.
 fn is_used(root: &Path, test: &str, file: &str) -> bool {
-    /// Paths in `system-tests` that only some tests use, and how the names of those begin.
+    /// Paths in `system-tests` that only some tests use, and a part of the names of those.
     const PRIVATE: [(&str, &str); 7] = [
         ("acceptance/", "acceptance::"),
         ("src/acceptance/", "acceptance::"),
         ("twin/", TWIN),
         ("src/twin/", TWIN),
         (RANDOM_FAULTS, "random::"),
-        ("machines/first-outage/", "machines::first-outage"),
+        ("machines/outage/", "-outage"),
         ("machines/upgrade/", "machines::upgrade"),
     ];
     let inside = file.strip_prefix("crates/dev/system-tests/").unwrap_or_default();
-    if PRIVATE.iter().any(|(path, users)| inside.starts_with(path) && !test.starts_with(users)) {
+    if PRIVATE.iter().any(|(path, users)| inside.starts_with(path) && !test.contains(users)) {
         return false;
     }
     // the name of a test may continue with its hosts and its peer

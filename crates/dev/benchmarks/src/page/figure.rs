@@ -1,5 +1,7 @@
 //! Measured values, and the tables that are made of them.
 
+use std::collections::BTreeSet;
+
 use system_tests::figures::median;
 
 pub const SYSTOLE: &str = "Systole";
@@ -42,27 +44,35 @@ pub fn side_by_side(figures: &[Figure]) -> String {
     })
 }
 
-/// Means with their range, in seconds. `columns` has the name of each column in the figures, and its heading.
-pub fn outages(figures: &[Figure], columns: &[(&str, &str)]) -> String {
+/// Means with their range, in seconds. `rows` has the name of each row in the figures, and its heading.
+pub fn outages(figures: &[Figure], rows: &[(&str, &str)]) -> String {
     let cell = |mut runs: Vec<f64>| {
         runs.sort_by(f64::total_cmp);
         let mean = runs.iter().sum::<f64>() / runs.len() as f64;
         format!("{mean:.1} s ({:.1} to {:.1})", runs[0], runs[runs.len() - 1])
     };
-    table(["fault"].into_iter().chain(columns.iter().map(|it| it.1)), figures, |row| {
-        columns.iter().map(|(column, _)| values(figures, row, column).map(cell).unwrap_or_default()).collect()
-    })
+    let of_row = |&(name, heading): &(&str, &str)| {
+        Vec::from_iter(
+            figures.iter().filter(|it| it.row == name).map(|it| Figure::new(heading, &it.column, it.value)),
+        )
+    };
+    with_all_columns("setup", &Vec::from_iter(rows.iter().flat_map(of_row)), cell)
 }
 
-/// Medians with at least two significant digits. The figures of a column follow each other.
+/// Medians with at least two significant digits.
 pub fn by_column(figures: &[Figure]) -> String {
-    let mut columns = Vec::from_iter(figures.iter().map(|it| it.column.as_str()));
-    columns.dedup();
     let cell = |runs: Vec<f64>| {
         let value = median(&runs);
         format!("{value:.*}", [10.0, 1.0, 0.1, 0.01].into_iter().filter(|it| value < *it).count())
     };
-    table(["measurement"].into_iter().chain(columns.iter().copied()), figures, |row| {
+    with_all_columns("measurement", figures, cell)
+}
+
+/// The columns are in the order of their first figure.
+fn with_all_columns(corner: &str, figures: &[Figure], cell: fn(Vec<f64>) -> String) -> String {
+    let mut seen = BTreeSet::new();
+    let columns = Vec::from_iter(figures.iter().map(|it| it.column.as_str()).filter(|it| seen.insert(*it)));
+    table([corner].into_iter().chain(columns.iter().copied()), figures, |row| {
         columns.iter().map(|column| values(figures, row, column).map(cell).unwrap_or_default()).collect()
     })
 }
@@ -104,8 +114,9 @@ mod tests {
         figures.push(Figure::new("size", SYSTOLE, 2.0));
         assert!(side_by_side(&figures).ends_with("| start | 0.50 | 20 | 40 |\n| size | 2.0 |  |  |\n"));
         assert_eq!(
-            outages(&figures[..6], &[(PACEMAKER, "the peer")]),
-            "| fault | the peer |\n| --- | ---: |\n| start | 20.0 s (10.0 to 30.0) |\n"
+            outages(&figures, &[("size", "first"), ("start", "second")]),
+            "| setup | Systole | Pacemaker |\n| --- | ---: | ---: |\n| first | 2.0 s (2.0 to 2.0) |  |\n\
+             | second | 3.2 s (0.2 to 9.0) | 20.0 s (10.0 to 30.0) |\n"
         );
         assert_eq!(Figure::from_line(figures[0].to_line().trim_end()).as_ref(), figures.first());
     }

@@ -12,17 +12,32 @@ use test_support::program;
 use crate::{bench, lab, scale};
 use figure::{Figure, PACEMAKER};
 
-const WEB: [(&str, &str); 4] = [
-    ("default", "Systole, defaults"),
-    ("recommended", "recommended"),
-    ("early", "with early fencing"),
-    (PACEMAKER, "Pacemaker, defaults"),
+const WEB_TESTS: [&str; 5] = [
+    "machines::first-outage",
+    "machines::tuned-pacemaker-outage",
+    "machines::keepalived-outage",
+    "machines::defaults-outage",
+    "machines::pacemaker-outage",
 ];
 
-const POSTGRESQL: [(&str, &str); 5] = [
-    ("default", "Systole"),
+const WEB: [(&str, &str); 7] = [
+    ("guide", "Systole by the guide"),
+    ("token", "with a token of 1 s"),
     ("early", "with early fencing"),
-    (PACEMAKER, "PAF under Pacemaker"),
+    ("tuned", "Pacemaker, tuned"),
+    ("keepalived", "keepalived"),
+    ("default", "Systole, defaults of pcs"),
+    (PACEMAKER, "Pacemaker, defaults of pcs"),
+];
+
+const POSTGRESQL_TESTS: [&str; 3] =
+    ["database::downtime", "machines::paf-downtime", "machines::patroni-outage"];
+
+const POSTGRESQL: [(&str, &str); 6] = [
+    ("default", "Systole by the guide"),
+    ("token", "with a token of 1 s"),
+    ("early", "with early fencing"),
+    (PACEMAKER, "PAF under Pacemaker, tuned"),
     ("Patroni", "Patroni, defaults"),
     ("tuned", "Patroni, shortest timeouts"),
 ];
@@ -56,35 +71,37 @@ const SIZES: [(u8, u16, bool); 3] = [(8, 100, true), (16, 500, false), (32, 1000
 
 type Measured = Result<Vec<Figure>, String>;
 
-pub fn run(root: &Path) -> Result<bool, String> {
+pub const TABLES: [&str; 4] = ["web", "postgresql", "manager", "scale"];
+
+/// Without `names`, all tables.
+pub fn run(root: &Path, names: &[String]) -> Result<bool, String> {
     test_support::packages::ready(&test_support::packages::REFERENCE)?;
     let mut hasher = DefaultHasher::new();
     fs::read(program::binary(root)?).map_err(|error| format!("the program: {error}"))?.hash(&mut hasher);
     let folder = program::target(root).join(format!("figures/{:016x}", hasher.finish()));
     let part = |name: &str, measure: &dyn Fn() -> Measured| once(&folder.join(name), measure);
     let client = |test: &str| part(test, &|| outage::figures(root, test));
-    let web = client("machines::first-outage");
-    let database = ["database::downtime", "machines::paf-downtime", "machines::patroni-outage"].map(client);
-    let manager = [
-        part("lab", &|| lab::figures(root, &SCENARIOS, &LAB)),
-        part("scheduler", &|| bench::scheduler_figures(root)),
-        part("commands", &|| lab::dialects::figures(root, None, false)),
-        part("incidents", &|| bench::incidents::figures(root)),
-    ];
-    let large = SIZES.map(|(nodes, resources, reference)| {
-        part(&format!("scale-{nodes}"), &|| scale::figures(root, nodes, resources, reference))
-    });
     let joined =
         |parts: &[Measured]| parts.iter().cloned().collect::<Result<Vec<_>, _>>().map(|it| it.concat());
-    let tables = [
-        ("web", figure::outages(&web?, &WEB)),
-        ("postgresql", figure::outages(&joined(&database)?, &POSTGRESQL)),
-        ("manager", figure::side_by_side(&joined(&manager)?)),
-        ("scale", figure::by_column(&joined(&large)?)),
-    ];
+    let table = |name: &str| match name {
+        "web" => Ok(figure::outages(&joined(&WEB_TESTS.map(client))?, &WEB)),
+        "postgresql" => Ok(figure::outages(&joined(&POSTGRESQL_TESTS.map(client))?, &POSTGRESQL)),
+        "manager" => Ok(figure::side_by_side(&joined(&[
+            part("lab", &|| lab::figures(root, &SCENARIOS, &LAB)),
+            part("scheduler", &|| bench::scheduler_figures(root)),
+            part("commands", &|| lab::dialects::figures(root, None, false)),
+            part("incidents", &|| bench::incidents::figures(root)),
+        ])?)),
+        _ => Ok(figure::by_column(&joined(&SIZES.map(|(nodes, resources, reference)| {
+            part(&format!("scale-{nodes}"), &|| scale::figures(root, nodes, resources, reference))
+        }))?)),
+    };
+    let names = TABLES.into_iter().filter(|it| names.is_empty() || names.iter().any(|name| name == it));
+    // all are measured, also after a failure
+    let tables: Vec<(_, Result<String, String>)> = names.map(|name| (name, table(name))).collect();
     let (path, failed) = (root.join("BENCHMARKS.md"), |error| format!("BENCHMARKS.md: {error}"));
     let page = fs::read_to_string(&path).map_err(failed)?;
-    let page = tables.iter().try_fold(page, |page, (name, table)| with_table(&page, name, table))?;
+    let page = tables.into_iter().try_fold(page, |page, (name, table)| with_table(&page, name, &table?))?;
     fs::write(&path, page).map_err(failed)?;
     println!(
         "BENCHMARKS.md is written; compare the README's headlines. Delete {} to measure again.",

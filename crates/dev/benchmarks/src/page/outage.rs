@@ -1,4 +1,4 @@
-//! The outages that the client of a system test sees. A step with the title `COLUMN: ROW` is one run of that cell.
+//! The outages that the client of a system test sees. A step with the title `ROW: COLUMN` is one run of that cell.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -29,7 +29,7 @@ fn read(lines: impl Iterator<Item = String>) -> Vec<Figure> {
         if let Some((seconds, _)) = line.strip_prefix("  downtime ").and_then(|rest| rest.split_once(" s ")) {
             sum += seconds.parse().unwrap_or(f64::NAN);
         } else if let Some((title, _)) = line.strip_prefix("  ok: ").and_then(|rest| rest.rsplit_once(" (")) {
-            figures.extend(title.split_once(": ").map(|(column, row)| Figure::new(row, column, sum)));
+            figures.extend(title.split_once(": ").map(|(row, column)| Figure::new(row, column, sum)));
             sum = 0.0;
         }
     }
@@ -44,6 +44,6 @@ mod tests {
     fn a_step_gets_all_its_gaps_and_none_of_the_setup() {
         let output = "  downtime 80.00 s (c); 1 records stored\n  ok: setup (96.9 s)\n  downtime 8.50 s (c); 2 records stored\n  \
                       downtime 0.50 s (c); 3 records stored\n  ok: early: power loss (17.6 s)";
-        assert_eq!(read(output.lines().map(str::to_owned)), [Figure::new("power loss", "early", 9.0)]);
+        assert_eq!(read(output.lines().map(str::to_owned)), [Figure::new("early", "power loss", 9.0)]);
     }
 }

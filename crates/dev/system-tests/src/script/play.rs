@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `off`, `on`, `reboot`, `freeze`, `thaw`, `cut` or `heal`, with a host | see [`test_support::hosts::Hosts`] |
 //! | `cut` or `heal`, with a VM and a network | the same for one of its networks |
+//! | `clients network`, `clients unplug HOST`, `clients plug HOST` | gives containers a second network, 10.20.0.1K; pulls or restores a host's cable to it |
 //! | `boot all`, `wait HOST` | waits until hosts are up. VMs begin off, and run earlier commands in a chroot |
 //! | `goes-off HOST` | waits until a container has shut itself down. One that reboots stays off too, until `on` |
 //! | `is-off HOST` | checks that it is off |
@@ -33,9 +34,9 @@ use crate::random_test::directives::Observation;
 use crate::reference::Writes;
 
 /// The first word of each directive.
-pub const DIRECTIVES: [&str; 18] = [
+pub const DIRECTIVES: [&str; 19] = [
     "off", "on", "reboot", "freeze", "thaw", "cut", "heal", "boot", "wait", "is-off", "fenced", "writes",
-    "page", "other", "release", "goes-off", "lab", "observer",
+    "page", "other", "release", "goes-off", "lab", "observer", "clients",
 ];
 
 /// Boots the hosts of a test and runs its steps, up to the first that fails.
@@ -122,6 +123,10 @@ impl<'a> Player<'a> {
             ["heal", _] => hosts.heal(host),
             ["cut", _, network] => cluster.hosts_as::<Vms>()?.get(host)?.cut(network),
             ["heal", _, network] => cluster.hosts_as::<Vms>()?.get(host)?.heal(network),
+            ["clients", "network"] => cluster.hosts_as::<Containers>()?.add_client_network(),
+            ["clients", action @ ("plug" | "unplug"), host] => {
+                cluster.hosts_as::<Containers>()?.set_client_carrier(&cluster.resolve(host), action == "plug")
+            }
             ["boot", "all"] => {
                 at_once(&hosts.names(), |host| hosts.power_on(host).and_then(|()| hosts.wait_until_up(host)))
             }

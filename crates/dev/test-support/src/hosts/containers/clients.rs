@@ -30,6 +30,12 @@ impl Containers {
         Ok(())
     }
 
+    /// Gives a machine's interface on that network its carrier, or takes it away.
+    pub fn set_client_carrier(&self, name: &str, has_carrier: bool) -> io::Result<()> {
+        let (port, state) = (format!("p{}", number(name)), if has_carrier { "up" } else { "down" });
+        run("ip", &["-n", &self.client_network(), "link", "set", &port, state])
+    }
+
     /// Leaves a machine only its own address on that network, if there is one.
     pub(super) fn reset_client_address(&self, name: &str) -> io::Result<()> {
         if !Path::new("/run/netns").join(self.client_network()).exists() {
