@@ -112,7 +112,7 @@ pub fn own_view(instance: &Instance, mut answer: Answer) -> Answer {
 pub fn hold(instance: &Instance, excluded: &[String], timeout: Duration) -> Result<Vote, Refusal> {
     let (members, (sender, events)) = (instance.database.names(), mpsc::channel());
     let (began, is_over) = (Instant::now(), Arc::new(AtomicBool::new(false)));
-    for name in members.iter().filter(|it| !excluded.contains(it)).cloned() {
+    for name in members.clone().into_iter().filter(|it| !excluded.contains(it)) {
         let (instance, sender, is_over) = (instance.clone(), sender.clone(), Arc::clone(&is_over));
         thread::spawn(move || ask(&instance, &name, timeout, &sender, &is_over));
     }
