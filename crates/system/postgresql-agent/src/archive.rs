@@ -78,7 +78,7 @@ fn backlog(
 
 /// The files that earlier primaries may have left.
 pub fn unarchived(instance: &Instance, timeline: u32) -> io::Result<Vec<String>> {
-    let (history, size) = (instance.history(timeline), instance.control()?.segment_size);
+    let (history, size) = (instance.history(timeline)?, instance.control()?.segment_size);
     let present = names_in(&instance.data("pg_wal"))?;
     let oldest =
         present.iter().filter_map(|it| parse_segment(it, size)).map(|it| it.1).min().unwrap_or(u64::MAX);

@@ -36,19 +36,21 @@ fn is_written(segment: &Path) -> io::Result<bool> {
     }
 }
 
+/// The first timeline has no file. An unreadable one must not pass for an empty one, which means a skipped timeline.
+fn read_history(path: &Path) -> io::Result<String> {
+    match fs::read(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(String::new()),
+        read => read.map(|it| String::from_utf8_lossy(&it).into_owned()).map_err(notes::named(path)),
+    }
+}
+
 impl Instance {
     fn history_path(&self, timeline: u32) -> PathBuf {
         self.data("pg_wal").join(history_name(timeline))
     }
 
-    fn history_text(&self, timeline: u32) -> String {
-        fs::read(self.history_path(timeline))
-            .map(|it| String::from_utf8_lossy(&it).into_owned())
-            .unwrap_or_default()
-    }
-
-    pub fn history(&self, timeline: u32) -> History {
-        History::parse(timeline, &self.history_text(timeline))
+    pub fn history(&self, timeline: u32) -> io::Result<History> {
+        Ok(History::parse(timeline, &read_history(&self.history_path(timeline))?))
     }
 
     /// Highest first.
@@ -63,7 +65,12 @@ impl Instance {
 
     /// The timeline that a server on `own` has heard of, and is trying to reach.
     pub fn target_above(&self, own: u32) -> io::Result<Option<u32>> {
-        Ok(self.numbers_above(own)?.into_iter().find(|it| !self.history(*it).ends.is_empty()))
+        for timeline in self.numbers_above(own)? {
+            if !self.history(timeline)?.ends.is_empty() {
+                return Ok(Some(timeline));
+            }
+        }
+        Ok(None)
     }
 
     /// The newest timeline of which this copy has WAL.
@@ -71,10 +78,7 @@ impl Instance {
         let control = self.control()?;
         let known = control.checkpoint_timeline.max(control.consistent.timeline);
         for timeline in self.numbers_above(known)? {
-            // an unreadable file must not pass for an empty one
-            let path = self.history_path(timeline);
-            let text = fs::read(&path).map_err(notes::named(&path))?;
-            let history = History::parse(timeline, &String::from_utf8_lossy(&text));
+            let history = self.history(timeline)?;
             if !history.ends.is_empty() && self.has_wal(&history, control.segment_size)? {
                 return Ok(timeline);
             }
@@ -114,7 +118,7 @@ impl Instance {
     /// Creates the missing files below `next`, which then is the number that a promotion takes. A base backup has only the newest
     /// file, and standbys ask for all. The files of skipped numbers are empty.
     pub fn fill_histories(&self, own: u32, next: u32) -> io::Result<()> {
-        let text = self.history_text(own);
+        let text = read_history(&self.history_path(own))?;
         for timeline in (2..next).filter(|it| *it != own) {
             let (path, content) = (self.history_path(timeline), History::earlier_file(&text, timeline));
             if fs::metadata(&path).map_or(true, |it| it.len() == 0 && !content.is_empty()) {
@@ -128,6 +132,15 @@ impl Instance {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_missing_history_file_counts_as_empty() {
+        let directory = Path::new(env!("CARGO_MANIFEST_DIR"));
+        assert_eq!(read_history(&directory.join(history_name(1))).unwrap(), "");
+        // unlike a permission, this stops root too
+        let error = read_history(directory).unwrap_err().to_string();
+        assert!(error.contains(&*directory.to_string_lossy()), "{error}");
+    }
 
     #[test]
     fn segments_are_named_as_postgresql_does() {
