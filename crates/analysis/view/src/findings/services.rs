@@ -102,7 +102,7 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
         ("local-data", _) => (44, "after a move, clients get old data or none"),
         (health::hosts::PULLED_IN, _) => (50, PULLED_IN),
         ("notification", _) => (57, "nobody is notified of an outage"),
-        ("selinux", _) => (63, "they may not connect to the daemon, so DRBD would not be promoted there"),
+        ("selinux", _) => (63, "they may not connect to the daemon, and DRBD may then not be promoted there"),
         ("unit-timeout", _) => (33, "a slow start fails, and a slow stop gets the node fenced"),
         ("slow-monitor", _) => (33, "one timeout restarts the service"),
         ("failed-start" | "failed-promote" | "failed-migration", _) => {
