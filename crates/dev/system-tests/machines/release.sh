@@ -4,8 +4,11 @@
 set -euo pipefail
 cache=/var/cache/systole-tests/release-$1
 
+# tests in other lanes may need the same release
+mkdir -p "${cache%/*}"
+exec 9>"$cache.lock"
+flock 9
 if [ ! -d "$cache" ]; then
-    mkdir -p "${cache%/*}"
     work=$(mktemp -d "$cache.XXXXXX")
     trap 'rm -rf "$work"' EXIT
     git archive "$1" | tar -xC "$work"
