@@ -78,6 +78,8 @@ struct Shared {
     ledger: Ledger,
     quality: Quality,
     leads: bool,
+    /// When the host service started.
+    began: Option<Instant>,
     /// When the watching thread last came round.
     watched: Option<Instant>,
     /// The peers that lead, and when they last said so.
@@ -127,8 +129,10 @@ impl Shared {
         let yields = others.any(|(host, (theirs, _))| {
             *theirs > quality || *theirs == quality && (!self.leads || **host < *self.host())
         });
+        // after a boot, the ledger is old until the peers have answered, and would repeat their messages
+        let is_new = self.began.is_some_and(|it| it.elapsed() < LEASE);
         (self.quality, self.leads, self.watched) =
-            (quality, quality > Quality::Stopped && !yields, Some(Instant::now()));
+            (quality, quality > Quality::Stopped && !yields && !is_new, Some(Instant::now()));
         self.leads
     }
 }
@@ -143,6 +147,7 @@ pub(super) fn answer(theirs: Exchange) -> Exchange {
 pub fn watch(places: &Places, mut observer: impl Observer) {
     let stored = files::load(&ledger::path(places)).ok().flatten().unwrap_or_default();
     shared().ledger.merge(&stored, seconds());
+    shared().began = Some(Instant::now());
     let (mut threads, mut tracker) = (BTreeMap::<String, JoinHandle<()>>::new(), Tracker::default());
     loop {
         threads.retain(|_, it| !it.is_finished());
@@ -362,5 +367,12 @@ mod tests {
                 && leads(Quality::NoQuorum, Quality::Full, LEASE)
         );
         assert!(!leads(Quality::Stopped, Quality::Full, LEASE));
+    }
+
+    #[test]
+    fn a_host_that_has_just_started_waits_for_its_peers() {
+        let leads =
+            |age| Shared { began: Instant::now().checked_sub(age), ..Shared::default() }.elect(Quality::Full);
+        assert!(!leads(Duration::ZERO) && leads(LEASE));
     }
 }
