@@ -75,7 +75,10 @@ impl Inbox {
             nodes: it["services"][0]["nodes"].as_array().into_iter().flatten().map(text).collect(),
             text: text(&it["text"]),
         };
-        self.lines("webhook", since).into_iter().map(call).collect()
+        // a split just after a delivery makes the other node repeat that message, which belongs to the previous row
+        let (earlier, later): (Vec<_>, Vec<_>) =
+            self.lines("webhook", 0).into_iter().partition(|it| it["received"].as_u64() < Some(since));
+        later.into_iter().filter(|it| earlier.iter().all(|old| old["id"] != it["id"])).map(call).collect()
     }
 
     /// Call it after the repair. It waits for the end of the row's incident.
