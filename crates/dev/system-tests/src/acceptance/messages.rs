@@ -26,6 +26,9 @@ const LAG: u64 = 15_000;
 /// A shorter gap in the client's answers can pass unnoticed, in milliseconds.
 const NOTICEABLE: u64 = 12_000;
 
+/// It has a record of each service that is watched.
+const LEDGER: &str = "/var/lib/systole/host/notify-ledger-1.json";
+
 pub struct Inbox {
     server: Child,
     shared: PathBuf,
@@ -55,6 +58,8 @@ impl Inbox {
             .iter()
             .try_for_each(|it| cluster.run(it, "install_agent sendmail /usr/sbin/sendmail").map(drop))?;
         cluster.run(&nodes[0], "systole notify add ops@example.com; systole notify add http://192.168.0.1:8025/hook; await systole notify test")?;
+        // the watcher begins a few seconds after the first receiver is added, and cannot report what happened before that
+        cluster.run(&nodes[0], &format!("await grep -q {SERVER} {LEDGER}"))?;
         Ok(inbox)
     }
 
