@@ -38,6 +38,7 @@ pub struct Inbox {
 #[derive(Debug)]
 struct Call {
     time: u64,
+    author: String,
     event: String,
     nodes: Vec<String>,
     text: String,
@@ -79,6 +80,7 @@ impl Inbox {
         let text = |it: &Value| it.as_str().unwrap_or_default().to_owned();
         let call = |it: Value| Call {
             time: it["received"].as_u64().unwrap_or_default(),
+            author: text(&it["node"]),
             event: text(&it["event"]),
             nodes: it["services"][0]["nodes"].as_array().into_iter().flatten().map(text).collect(),
             text: text(&it["text"]),
@@ -150,14 +152,19 @@ fn outage(truth: &Truth, row: Span) -> Option<u64> {
 
 fn is_true(call: &Call, truth: &Truth, row: Span) -> bool {
     let Some(service) = truth.service(SERVER) else { return false };
-    let lately = Span::new(call.time.saturating_sub(LAG), call.time);
+    // another node delivers what a host has written just before it lost power
+    let time = truth
+        .faults_at(call.time)
+        .find(|it| it.kind == grader::Kind::PowerLoss && it.node.as_ref() == Some(&call.author))
+        .map_or(call.time, |it| it.span.from);
+    let lately = Span::new(time.saturating_sub(LAG), time);
     let was_out = |period: Span| {
         !service.down(period).is_empty() || service.unserved.iter().any(|it| it.overlaps(period))
     };
     let ran =
         |node: &String| Service::serving(service).any(|it| it.host == *node && it.span.overlaps(lately));
     let runs_there = !call.nodes.is_empty() && call.nodes.iter().all(ran);
-    let so_far = Span::new(row.from, call.time);
+    let so_far = Span::new(row.from, time);
     call.text.contains(SERVER)
         && match &*call.event {
             "down" => was_out(lately),
