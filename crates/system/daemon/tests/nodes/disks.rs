@@ -26,6 +26,11 @@ fn threads(daemon: &Child) -> BTreeSet<PathBuf> {
     fs::read_dir(format!("/proc/{}/task", daemon.id())).unwrap().map(|it| it.unwrap().path()).collect()
 }
 
+/// Without a free process id, Tokio queues a blocking call for one of these, as long as there is one.
+fn is_pooled(thread: &Path) -> bool {
+    fs::read_to_string(thread.join("comm")).is_ok_and(|name| name.starts_with("tokio-"))
+}
+
 pub fn logs_that_hang_or_close_hold_up_nothing() {
     let mut cluster = Cluster::without(1, &[1]);
     let (state, log) = (cluster.state(1), cluster.directory.path().join("pacemaker.log"));
@@ -56,10 +61,13 @@ pub fn logs_that_hang_or_close_hold_up_nothing() {
 
     // a host without free process ids could not create threads for these
     let before = threads(&daemon);
+    assert!(before.iter().any(|it| is_pooled(it)));
     without_fencing(&mut client);
     let is_change = |event: &api::Event| event.message.contains("configuration changed");
     wait("a stored event", || client.stored_events().unwrap().iter().any(is_change).then_some(()));
-    assert!(threads(&daemon).is_subset(&before));
+    // the change also starts the host's checks, whose brief threads are optional
+    wait("no new thread", || threads(&daemon).difference(&before).all(|it| is_pooled(it)).then_some(()));
+    assert!(before.iter().any(|it| is_pooled(it)));
 
     let reader = std::thread::spawn(move || fs::read_to_string(log).unwrap());
     wait("the log to recover", || client.status().unwrap().problems.is_empty().then_some(()));
