@@ -23,6 +23,12 @@ const PATIENCE: Duration = Duration::from_secs(240);
 /// A message may say that the service is down for so long after its return, in milliseconds.
 const LAG: u64 = 15_000;
 
+/// Another host delivers the message of a lost one after 15 s, and the third after 30 s. In milliseconds, with a margin.
+const HANDOVER: u64 = 35_000;
+
+/// A host reports a delivery to the others within 3 s. In milliseconds, with a margin.
+const REPORT: u64 = 5_000;
+
 /// A shorter gap in the client's answers can pass unnoticed, in milliseconds.
 const NOTICEABLE: u64 = 12_000;
 
@@ -76,7 +82,7 @@ impl Inbox {
         .collect()
     }
 
-    fn calls(&self, since: u64) -> Vec<Call> {
+    fn calls(&self, since: u64, truth: &Truth) -> Vec<Call> {
         let text = |it: &Value| it.as_str().unwrap_or_default().to_owned();
         let call = |it: Value| Call {
             time: it["received"].as_u64().unwrap_or_default(),
@@ -85,10 +91,19 @@ impl Inbox {
             nodes: it["services"][0]["nodes"].as_array().into_iter().flatten().map(text).collect(),
             text: text(&it["text"]),
         };
-        // a split just after a delivery makes the other node repeat that message, which belongs to the previous row
-        let (earlier, later): (Vec<_>, Vec<_>) =
+        // if a host is lost just after a delivery, another one repeats that message, which belongs to the previous row
+        let is_unreported = |time: u64| {
+            truth
+                .faults
+                .iter()
+                .any(|it| it.kind.is_loss() && it.span.overlaps(Span::new(time, time + REPORT)))
+        };
+        let (earlier, mut later): (Vec<_>, Vec<_>) =
             self.lines("webhook", 0).into_iter().partition(|it| it["received"].as_u64() < Some(since));
-        later.into_iter().filter(|it| earlier.iter().all(|old| old["id"] != it["id"])).map(call).collect()
+        for old in earlier.iter().filter(|it| it["received"].as_u64().is_some_and(is_unreported)) {
+            later.retain(|it| it["id"] != old["id"]);
+        }
+        later.into_iter().map(call).collect()
     }
 
     /// Call it after the repair. It waits for the end of the row's incident.
@@ -96,17 +111,17 @@ impl Inbox {
         let truth = driver.observer.truth().clone();
         let outage = outage(&truth, row);
         let is_complete = |_: &mut Driver<'_>| {
-            let calls = self.calls(row.from);
+            let calls = self.calls(row.from, &truth);
             let has_ended =
                 calls.last().map_or(outage.is_none(), |it| matches!(&*it.event, "resolved" | "restarted"));
             has_ended && without_mail(&calls, &self.lines("mail", row.from)).is_none()
         };
         let is_complete = driver.wait(PATIENCE, is_complete)?;
         // a restart has no second message, and the next row must not fall into its incident
-        if self.calls(row.from).last().is_some_and(|it| it.event == "restarted") {
+        if self.calls(row.from, &truth).last().is_some_and(|it| it.event == "restarted") {
             driver.wait(Duration::from_secs(25), |_| false)?;
         }
-        let (calls, mails) = (self.calls(row.from), self.lines("mail", row.from));
+        let (calls, mails) = (self.calls(row.from, &truth), self.lines("mail", row.from));
         calls.iter().for_each(|it| {
             println!("  message after {} s: {}", (it.time - row.from) / 1000, it.text.replace('\n', " "))
         });
@@ -156,6 +171,7 @@ fn is_true(call: &Call, truth: &Truth, row: Span) -> bool {
     let time = truth
         .faults_at(call.time)
         .find(|it| it.kind == grader::Kind::PowerLoss && it.node.as_ref() == Some(&call.author))
+        .filter(|it| call.time - it.span.from <= HANDOVER)
         .map_or(call.time, |it| it.span.from);
     let lately = Span::new(time.saturating_sub(LAG), time);
     let was_out = |period: Span| {
