@@ -41,10 +41,10 @@ impl Units {
         while self.cluster.get().is_none() && self.began.elapsed() < FIRST_JOIN.min(run.timeout / 2) {
             sleep(POLL).await;
         }
-        if self.settings_of(&run.resource).is_none() {
-            self.read_settings(self.cluster.get()?).await;
-        }
-        let wait = self.settings_of(&run.resource)?.job_wait?;
+        // the known settings can be seconds old, but only they cover a resource that has just been deleted
+        let known = self.settings_of(&run.resource);
+        self.read_settings(self.cluster.get()?).await;
+        let wait = self.settings_of(&run.resource).or(known)?.job_wait?;
         let (deadline, for_stop) = (began + run.timeout, FOR_STOP.min(run.timeout / 2));
         let end = async {
             let job = loop {
