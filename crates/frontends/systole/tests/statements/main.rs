@@ -167,6 +167,20 @@ fn causes(scenario: &str, truth: &Truth) -> Vec<Vec<String>> {
     all
 }
 
+#[test]
+fn a_node_that_was_briefly_cut_off_does_not_take_the_others_for_lost() {
+    let (scenario, truth) =
+        (1..).map(deck::draw).find(|it| it.1.nodes.len() == 5).expect("some seed has five");
+    let setup = scenario.split_inclusive("recover\n").next().unwrap_or_default();
+    let split = "the network was split: node1 was cut off, and kept running";
+    for (before, expected) in [("", &[split][..]), ("after 5s power off node5\n", &[split, "node5 was lost"])]
+    {
+        let steps = format!("{before}after 300ms split node1\nafter 100ms heal\nrecover\n");
+        let found = causes(&format!("{setup}{steps}"), &truth);
+        assert_eq!(found[found.len() - 2..], [expected, expected], "{steps}");
+    }
+}
+
 const FAULTS: [&str; 7] = [
     "split node2",
     "stop node1",

@@ -41,8 +41,11 @@ impl Runs<'_> {
             is_unseen && !view.is_quorate && view.lost.is_empty()
                 || side.filter(is_side).is_some_and(|it| rank(other, it) > rank(run, own))
         };
-        let mut others =
-            self.alive_at(own.at).filter(|it| it.node != run.node && !view.members.contains(&it.node));
+        // the excerpt of an idle node begins with its view of the split, which can come just after this one
+        let late = (self.of_node.keys().filter_map(|node| self.around(node, own.at).1))
+            .filter(|it| !it.has_start && it.from.0 <= own.at.0.saturating_add(LAG));
+        let mut others = (self.alive_at(own.at).chain(late))
+            .filter(|it| it.node != run.node && !view.members.contains(&it.node));
         self.is_fenced_in(run, own) || others.any(is_better)
     }
 
