@@ -54,9 +54,6 @@ impl Inbox {
     /// Starts the servers, and adds them as receivers.
     pub fn open(cluster: &Cluster, nodes: &[String]) -> io::Result<Inbox> {
         let lan = cluster.hosts_as::<Containers>()?.lan();
-        // a bridge borrows the MAC address of a port, and would change it when that node loses power
-        let address = cluster.run(HERE, &format!("ip netns exec {lan} cat /sys/class/net/br0/address"))?;
-        cluster.run(HERE, &format!("ip -n {lan} link set br0 address {}", address.trim()))?;
         let server = cluster
             .shell(
                 HERE,

@@ -48,7 +48,7 @@ impl Containers {
         let lan = format!("{prefix}-lan");
         run("ip", &["netns", "add", &lan])?;
         run("ip", &["-n", &lan, "link", "add", "br0", "type", "bridge", "forward_delay", "0"])?;
-        run("ip", &["-n", &lan, "link", "set", "br0", "up"])?;
+        run("ip", &["-n", &lan, "link", "set", "br0", "address", super::BRIDGE_MAC, "up"])?;
         run("ip", &["-n", &lan, "addr", "add", "192.168.0.1/24", "dev", "br0"])?;
         let booted = thread::scope(|scope| {
             let boot = |number| {

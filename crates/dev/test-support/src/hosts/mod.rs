@@ -16,6 +16,9 @@ pub use namespaces::{HIDDEN, Namespaces};
 pub use processes::Processes;
 use switch::Switch;
 
+/// Without an address of its own, a bridge borrows that of a port, and changes it when that host loses power.
+const BRIDGE_MAC: &str = "02:00:00:00:00:fe";
+
 /// The hosts `node1`, `node2` and so on. They end when this is dropped, or with this process.
 pub trait Hosts: Any + Send + Sync {
     /// The word for these hosts in a script's header.

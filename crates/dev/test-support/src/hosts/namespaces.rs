@@ -152,7 +152,7 @@ impl Namespaces {
         hosts.in_lan(&["ip", "link", "set", "lo", "up"])?;
         hosts.in_lan(&["ip", "link", "add", "br0", "type", "bridge", "forward_delay", "0"])?;
         hosts.in_lan(&["ip", "addr", "add", "10.77.0.254/24", "dev", "br0"])?;
-        hosts.in_lan(&["ip", "link", "set", "br0", "up"])?;
+        hosts.in_lan(&["ip", "link", "set", "br0", "address", super::BRIDGE_MAC, "up"])?;
         hosts.names().iter().try_for_each(|name| hosts.power_on(name))?;
         Ok(hosts)
     }

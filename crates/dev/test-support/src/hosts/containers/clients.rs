@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use super::{Containers, number};
-use crate::hosts::{Hosts, run};
+use crate::hosts::{BRIDGE_MAC, Hosts, run};
 
 impl Containers {
     /// The network namespace of that bridge.
@@ -18,7 +18,7 @@ impl Containers {
         let clients = self.client_network();
         let ip = |line: &str| run("ip", &Vec::from_iter(line.split(' ')));
         ip(&format!("netns add {clients}"))?;
-        ip(&format!("-n {clients} link add br0 up type bridge forward_delay 0"))?;
+        ip(&format!("-n {clients} link add br0 address {BRIDGE_MAC} up type bridge forward_delay 0"))?;
         ip(&format!("-n {clients} addr add 10.20.0.1/24 dev br0"))?;
         for name in self.names() {
             let (port, own) = (format!("p{}", number(&name)), self.network(&name));
