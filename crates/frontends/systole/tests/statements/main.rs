@@ -111,11 +111,16 @@ fn statements_are_true_or_known_to_be_wrong() {
     );
 }
 
+/// The beginning of a scenario with so many nodes, up to its first fault.
+fn started_cluster(nodes: usize) -> (String, Truth) {
+    let (scenario, truth) =
+        (1..).map(deck::draw).find(|it| it.1.nodes.len() == nodes).expect("some seed has so many");
+    (scenario.split_inclusive("recover\n").next().unwrap_or_default().to_owned(), truth)
+}
+
 /// The checks that fail after these events on three nodes.
 fn failing(events: &str, falsify: fn(&mut Value)) -> Vec<Check> {
-    let (scenario, truth) =
-        (1..).map(deck::draw).find(|it| it.1.nodes.len() == 3).expect("some seed has three");
-    let setup = scenario.split_inclusive("recover\n").next().unwrap_or_default();
+    let (setup, truth) = started_cluster(3);
     let steps = grade(&format!("{setup}boot takes 3m\n{events}\nrecover\n"), truth, falsify);
     let mut checks = Vec::from_iter(steps.into_iter().flat_map(|it| it.findings).map(|it| it.check));
     checks.sort();
@@ -169,9 +174,7 @@ fn causes(scenario: &str, truth: &Truth) -> Vec<Vec<String>> {
 
 #[test]
 fn a_node_that_was_briefly_cut_off_does_not_take_the_others_for_lost() {
-    let (scenario, truth) =
-        (1..).map(deck::draw).find(|it| it.1.nodes.len() == 5).expect("some seed has five");
-    let setup = scenario.split_inclusive("recover\n").next().unwrap_or_default();
+    let (setup, truth) = started_cluster(5);
     let split = "the network was split: node1 was cut off, and kept running";
     for (before, expected) in [("", &[split][..]), ("after 5s power off node5\n", &[split, "node5 was lost"])]
     {
@@ -193,9 +196,7 @@ const FAULTS: [&str; 7] = [
 
 #[test]
 fn a_stepped_clock_or_a_long_token_changes_no_cause() {
-    let (scenario, truth) =
-        (1..).map(deck::draw).find(|it| it.1.nodes.len() == 3).expect("some seed has three");
-    let setup = scenario.split_inclusive("recover\n").next().unwrap_or_default();
+    let (setup, truth) = started_cluster(3);
     let mut changed = Vec::new();
     for fault in FAULTS.into_iter().take(test_data::sample::size(2, FAULTS.len())) {
         let of = |before: &str, during: &str| {
