@@ -136,6 +136,11 @@ pub enum Request {
     },
     /// Answered when the cluster has nothing to do and nothing under way (at once if so now).
     WaitSettled,
+    /// Answered when the daemon of a cluster node has replied to a new message, or after `timeout` milliseconds.
+    Ping {
+        node: String,
+        timeout: u64,
+    },
     Checks(CheckRequest),
 }
 
@@ -163,6 +168,7 @@ impl Request {
             | Request::Status
             | Request::Changes { .. }
             | Request::Checks(_)
+            | Request::Ping { .. }
             | Request::WaitSettled => false,
         }
     }
@@ -179,6 +185,7 @@ impl Request {
             | Request::QueryWithUnset { .. }
             | Request::Status
             | Request::Changes { .. }
+            | Request::Ping { .. }
             | Request::WaitSettled => true,
             Request::Checks(request) => {
                 !matches!(request, CheckRequest::Order { .. } | CheckRequest::Validate(_))
@@ -242,6 +249,7 @@ impl Request {
             | Request::QueryWithUnset { .. }
             | Request::Status
             | Request::Changes { .. }
+            | Request::Ping { .. }
             | Request::WaitSettled => return None,
         })
     }
@@ -259,7 +267,7 @@ pub struct CibQuery {
     pub no_children: bool,
 }
 
-/// A change of the CIB. Answered after the local replica has applied it (rule 4.23.1).
+/// A change of the CIB. Answered after the local replica has applied it (rules 4.23.1 and 5c.9.6).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CibChange {
     pub operation: Edit,

@@ -36,7 +36,7 @@ impl Request {
             | Request::Change(_)
             | Request::QueryAttribute { .. }
             | Request::QueryWithUnset { .. } => Right::Cib,
-            Request::Status | Request::WaitSettled => Right::Member,
+            Request::Status | Request::WaitSettled | Request::Ping { .. } => Right::Member,
             // as a cleanup, which calls agents too
             Request::Checks(CheckRequest::Order { .. }) => {
                 Right::Write(vec![Part::History { node: None, resource: None }])

@@ -4,10 +4,11 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use api::Status;
-use client::Client;
 use commands::options::{Given, Table, flag, maybe, old_value, value};
 use commands::output::Output;
 use commands::{Problem, Session, tool, usage};
+
+use crate::ping::{self, Failure, Target};
 
 pub const TABLE: Table = Table {
     tool: "crmadmin",
@@ -36,10 +37,11 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     match command {
         Some("nodes") => nodes(given, out),
         Some("status") => {
-            state(given.value("status").unwrap_or_default(), &ask(given, "controller", out)?, out)
+            let node = given.value("status").unwrap_or_default();
+            state(node, &ask(given, Target::Node(node.to_owned()), out)?, out)
         }
-        Some("pacemakerd") => daemon(&ask(given, "launcher", out)?, out),
-        Some(_) => dc(&ask(given, "controller", out)?, out),
+        Some("pacemakerd") => daemon(&ask(given, Target::Daemon, out)?, out),
+        Some(_) => dc(&ask(given, Target::Dc, out)?, out),
         None => {
             out.error("error: Must specify a command option");
             Err(usage(""))
@@ -47,27 +49,38 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     }
 }
 
-/// Asks the local node; `server` is the field's name for what answers.
-fn ask(given: &Given, server: &str, out: &mut Output) -> Result<Status, Problem> {
-    let limit = match given.value("timeout") {
-        None => Duration::from_secs(30),
-        Some(text) => cib::value::parse_interval(text).map(Duration::from_millis).ok_or_else(|| {
+/// The local node's status, after the target has answered.
+fn ask(given: &Given, target: Target, out: &mut Output) -> Result<Status, Problem> {
+    let milliseconds = match given.value("timeout") {
+        None => 0,
+        Some(text) => cib::value::parse_interval(text).ok_or_else(|| {
             usage(format!("Invalid value '{text}' for --timeout: a duration such as 30s is needed"))
         })?,
     };
-    let answer = Client::connect(Client::default_socket()).and_then(|mut client| {
-        client.set_timeout(limit);
-        client.status()
-    });
-    answer.map_err(|error| {
-        commands::hint::tell(&error);
-        out.error(format!("error: Could not connect to {server}: Connection refused"));
-        out.error("error: Command failed: Connection refused");
-        Problem::new(error.exit_code(), "")
+    let timeout = Duration::from_millis(if milliseconds == 0 { 30_000 } else { milliseconds });
+    let server = if matches!(target, Target::Daemon) { "launcher" } else { "controller" };
+    let name = match &target {
+        Target::Daemon => "the local daemon".to_owned(),
+        Target::Dc => "the DC".to_owned(),
+        Target::Node(node) => format!("node {node}"),
+    };
+    ping::status_after_answer(target, timeout).map_err(|failure| match failure {
+        Failure::TimedOut => {
+            let text =
+                format!("error: Command failed: no answer from {name} within {} ms", timeout.as_millis());
+            Problem::new(124, text)
+        }
+        Failure::NotRunning => Problem::new(102, format!("error: Command failed: {name} is not running")),
+        Failure::Local(error) => {
+            commands::hint::tell(&error);
+            out.error(format!("error: Could not connect to {server}: Connection refused"));
+            out.error("error: Command failed: Connection refused");
+            Problem::new(error.exit_code(), "")
+        }
     })
 }
 
-/// The state of a node's controller. A node other than the asked one is judged by what the cluster knows.
+/// The state of a node's controller. For a node other than the local one, it follows from the local status.
 fn state(node: &str, status: &Status, out: &mut Output) -> Result<u8, Problem> {
     let member = status.members.iter().find(|member| member.name.eq_ignore_ascii_case(node));
     let Some(member) = member.filter(|member| member.member) else {

@@ -14,6 +14,7 @@ mod iso8601;
 mod listing;
 mod mon;
 mod node;
+mod ping;
 mod report;
 mod resource;
 mod rule;

@@ -52,6 +52,9 @@ pub const LOGIN_HEADER: &str = "x-login";
 /// Header that names the agent on whose behalf a program writes, encoded like [`COMMAND_HEADER`].
 pub const AGENT_HEADER: &str = "x-agent";
 
+/// The value of [`AGENT_HEADER`] for the programs that DRBD runs.
+pub const DRBD_HANDLER: &str = "DRBD's fence-peer handler";
+
 /// Header with a unique text for one run of a command. Its writes become one entry of the history.
 pub const INVOCATION_HEADER: &str = "x-invocation";
 
@@ -872,6 +875,16 @@ pub struct FenceDevice {
     /// because the others may be secret.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub parameters: BTreeMap<String, String>,
+}
+
+/// `POST /v1/nodes/ping`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Ping {
+    /// The name of a cluster node.
+    pub node: String,
+    /// How long to wait for its answer, in milliseconds; at most 120 s are used.
+    pub timeout_ms: u64,
 }
 
 /// Answer to an accepted [`Operation`].

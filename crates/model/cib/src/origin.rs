@@ -82,6 +82,11 @@ pub fn is_hana_hook(user: Option<&str>, program: &str) -> bool {
     program == "crm_attribute" && user.is_some_and(is_sap_user)
 }
 
+/// Whether a write with this agent is that of DRBD's fence or unfence handler.
+pub fn is_drbd_handler(agent: Option<&str>) -> bool {
+    agent == Some(api::DRBD_HANDLER)
+}
+
 fn is_sap_user(user: &str) -> bool {
     user.len() == 6 && user.ends_with("adm")
 }

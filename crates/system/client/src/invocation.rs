@@ -32,7 +32,7 @@ fn current() -> Option<String> {
 pub fn agent() -> Option<String> {
     let variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
     let resource = variable("OCF_RESOURCE_INSTANCE").map(|id| format!("the agent of {id}"));
-    let drbd = || variable("DRBD_RESOURCE").map(|_| "DRBD's fence-peer handler".to_owned());
+    let drbd = || variable("DRBD_RESOURCE").map(|_| api::DRBD_HANDLER.to_owned());
     resource.or_else(|| variable("CRM_alert_kind").map(|_| "an alert agent".to_owned())).or_else(drbd)
 }
 

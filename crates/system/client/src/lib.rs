@@ -232,12 +232,19 @@ impl Client {
         }
     }
 
-    /// Changes the configuration. Returns after the change was applied on the asked node.
+    /// Changes the configuration. Returns after the change was applied on the asked node. For DRBD's fence handler
+    /// there is no timeout: its constraint waits until each other node has it or is fenced.
     pub fn change_cib(&mut self, change: &api::CibChange) -> Result<api::CibChanged> {
-        match stand_in::ask(|it| it.change_cib(change)) {
-            Some(answer) => answer,
-            None => self.change("/cib", change),
+        if let Some(answer) = stand_in::ask(|it| it.change_cib(change)) {
+            return answer;
         }
+        let usual = self.timeout;
+        if invocation::agent().as_deref() == Some(api::DRBD_HANDLER) {
+            self.timeout = Duration::MAX;
+        }
+        let changed = self.change("/cib", change);
+        self.timeout = usual;
+        changed
     }
 
     /// Has the agents validate the resources that a change would create or redefine. The results are sorted by resource.
@@ -259,6 +266,11 @@ impl Client {
     /// The same with the host checks, which the health assessment needs.
     pub fn status_with_checks(&mut self) -> Result<api::Status> {
         self.get("/status", &pairs(&api::StatusQuery { checks: true }))
+    }
+
+    /// Returns when the daemon of a cluster node has answered. Daemons before 0.7.0 refuse with `no-such-object`.
+    pub fn ping(&mut self, ping: &api::Ping) -> Result<api::Done> {
+        self.change("/nodes/ping", ping)
     }
 
     /// Has all hosts repeat their checks.

@@ -93,6 +93,12 @@ impl Repeatable for AttributeChange {
     }
 }
 
+impl Repeatable for api::Ping {
+    fn is_repeatable(&self) -> bool {
+        true
+    }
+}
+
 impl Repeatable for Operation {
     fn is_repeatable(&self) -> bool {
         use Operation::{Cleanup, Maintenance, Refresh, Standby, Ticket, WaitSettled};

@@ -9,6 +9,7 @@ mod containment;
 mod copies;
 mod deaths;
 mod distrust;
+mod drbd_handler;
 mod early_fencing;
 mod events;
 mod fencing_aftermath;

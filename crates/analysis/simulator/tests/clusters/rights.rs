@@ -104,6 +104,7 @@ fn requests() -> Vec<(Request, &'static str)> {
         (Request::Checks(cluster::checks::CheckRequest::Validate(Vec::new())), ""),
         (Request::Status, MEMBERS),
         (Request::WaitSettled, MEMBERS),
+        (Request::Ping { node: node(), timeout: 1000 }, MEMBERS),
         (
             Request::Checks(cluster::checks::CheckRequest::Order {
                 action: cluster::checks::Action::Agents,
@@ -185,7 +186,7 @@ fn every_node_knows_who_asked() {
             Request::UpdateAttribute(update) => {
                 !matches!(update.action, AttributeAction::Set(_)) || update.pattern
             }
-            Request::Register(_) | Request::Checks(_) => true,
+            Request::Register(_) | Request::Checks(_) | Request::Ping { .. } => true,
             _ => false,
         };
         let mut world = configured(9200 + number as u64, &configuration(true));

@@ -44,6 +44,9 @@ pub(crate) struct Admission {
     escalation: Escalation,
     /// The number of this node's last request for acknowledgements in this round.
     asked: u64,
+    /// The last of those numbers that each member has acknowledged.
+    #[serde(default)]
+    acknowledged: BTreeMap<NodeId, u64>,
     /// This daemon was in a cluster without the interlock, and has not been trusted since.
     is_upgrading: bool,
     /// The ids of the fencings that were ordered during the join round. The gate takes them at its end.
@@ -171,7 +174,7 @@ impl Admission {
         if Feature::SavedClusterState.is_in(cx.membership.levels().newest) {
             (proofs.boot, proofs.closed) = (cx.config().boot.clone(), inherited.closed.clone());
         }
-        (self.asked, self.escalation) = Default::default();
+        (self.asked, self.acknowledged, self.escalation) = Default::default();
         self.leaving.clear();
         self.ordered_in_round.clear();
         let unmanaged = inherited.unmanaged.iter().fold(self.unmanaged.clone(), |all, it| all.with(it));
@@ -282,6 +285,7 @@ impl Admission {
                 cx.send(Body::Interlock(InterlockMessage::Acknowledge { asker: from, number }));
             }
             InterlockMessage::Acknowledge { asker, number } if asker == cx.config().id => {
+                self.acknowledged.insert(from, number);
                 self.orders.acknowledge(from.0, number);
                 self.begin_acknowledged(execution, fencing, cx);
             }

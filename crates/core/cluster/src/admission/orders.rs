@@ -10,7 +10,7 @@ use crate::fencing::Fencing;
 use crate::history::InFlightKey;
 use crate::message::{InterlockMessage, Task, Work};
 use crate::planner::InputEdits;
-use crate::{AnyNode, Body, EventKind, Feature, Job, NodeName, Op, Unproven};
+use crate::{AnyNode, Body, EventKind, Feature, Job, NodeId, NodeName, Op, Unproven};
 
 /// The target or source of a migration.
 fn other_end(job: &Job) -> Option<&str> {
@@ -61,6 +61,17 @@ impl Admission {
             self.asked = number;
             cx.send(Body::Interlock(InterlockMessage::Ask { number }));
         }
+    }
+
+    /// Asks all members to acknowledge the messages so far. The number that it returns is valid until the next join round.
+    pub fn ask_members(&mut self, cx: &mut Context) -> u64 {
+        self.asked += 1;
+        cx.send(Body::Interlock(InterlockMessage::Ask { number: self.asked }));
+        self.asked
+    }
+
+    pub fn has_acknowledged(&self, member: NodeId, number: u64) -> bool {
+        self.acknowledged.get(&member).is_some_and(|last| *last >= number)
     }
 
     pub(super) fn begin_acknowledged(

@@ -135,6 +135,7 @@ impl Node {
         let timeout = cx.options().join_integration_timeout;
         cx.membership.begin_round(number, timeout, cx.now);
         self.fencing.begin_round();
+        self.requests.begin_round();
         self.execution.begin_round(cx);
         cx.store.clear_idle();
         let mut hello = cx.membership.hello(cx.now);

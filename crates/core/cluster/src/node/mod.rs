@@ -128,6 +128,7 @@ impl Node {
         self.watchdog.update(&self.cx);
         let cx = &mut self.cx;
         self.checks.wake_checkers(cx);
+        self.requests.serve_waiting(&mut self.admission, cx);
         self.execution.serve_connections(cx);
         self.fencing.use_free_devices(&mut self.execution, cx);
         self.fencing.watch_hosts(&mut self.execution, cx);
@@ -236,6 +237,7 @@ impl Node {
             self.dc.next_deadline(may_coordinate),
             self.execution.next_deadline(),
             self.fencing.next_deadline(&self.cx),
+            self.requests.next_deadline(),
         ];
         all.into_iter().flatten().min()
     }

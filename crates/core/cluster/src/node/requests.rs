@@ -5,6 +5,7 @@ use crate::dc::Trigger;
 use crate::message::{Asked, Forget};
 use crate::remote::{LinkEvent, LinkId};
 use crate::replica::node_state_path;
+use crate::requests::constraints_before;
 use crate::state_form::StateForm;
 use crate::store::{modify_scope, set_property};
 use crate::text::Fragment;
@@ -63,6 +64,7 @@ impl Node {
             }
             Request::WaitSettled if self.cx.store.is_idle() => self.cx.reply(id, Reply::Done),
             Request::WaitSettled => self.cx.store.idle_mut().wait(id),
+            Request::Ping { node, timeout } => self.requests.ping(id, node, timeout, &mut self.cx),
             Request::Checks(request) => self.checks.on_request(id, client, request, &mut self.cx),
             Request::Fence(request) => self.fencing.on_request(id, request, asker, &mut self.cx),
             Request::ConfirmFenced { target } => {
@@ -81,12 +83,14 @@ impl Node {
     /// A client's request at its place in the order of all: every member checks it and carries it out alike.
     pub(super) fn on_asked(&mut self, from: NodeId, asked: Asked) {
         let Asked { id, client, request, at } = asked;
+        let is_asked_here = from == self.cx.config().id;
+        let before = is_asked_here.then(|| constraints_before(&client, &request, &self.cx)).flatten();
         let reply = match self.cx.store.permit(&client, &request) {
             Ok(()) => self.carry_out(from, &client, request, at),
             Err(refusal) => Reply::Refused(refusal),
         };
-        if from == self.cx.config().id {
-            self.requests.conclude(id, client, reply, &mut self.cx);
+        if is_asked_here {
+            self.requests.conclude(id, client, reply, before, &mut self.cx);
         }
     }
 

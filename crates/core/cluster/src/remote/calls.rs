@@ -246,6 +246,12 @@ pub fn ping() -> Call {
     controller("ping", &[("crm_sys_to", "dc")], None)
 }
 
+/// Asks for the state of a cluster node's controller.
+#[must_use]
+pub fn ping_node(node: &str) -> Call {
+    controller("ping", &[("crm_sys_to", "crmd"), ("crm_host_to", node)], None)
+}
+
 /// The operation history of one resource on one node.
 #[derive(Clone, Copy)]
 pub struct History<'a> {

@@ -4,6 +4,7 @@ use cib::origin::{Author, Origins};
 use serde::{Deserialize, Serialize};
 
 use super::MOST_WAITING;
+use super::peers::Constraints;
 use super::{Requests, ask_all};
 use crate::context::Context;
 use crate::{CibChange, Client, Edit, Refusal, RefusalCode, Reply, RequestId, Severity};
@@ -55,7 +56,15 @@ impl Requests {
     }
 
     /// Sends the reply to a delivered request, with the warnings of its check; or checks and broadcasts it again.
-    pub fn conclude(&mut self, id: RequestId, client: Client, mut reply: Reply, cx: &mut Context) {
+    /// `before`: see [`super::constraints_before`].
+    pub fn conclude(
+        &mut self,
+        id: RequestId,
+        client: Client,
+        mut reply: Reply,
+        before: Option<Constraints>,
+        cx: &mut Context,
+    ) {
         let checked = self.checked.iter().position(|it| it.id == id).map(|index| self.checked.remove(index));
         match (checked, &mut reply) {
             (
@@ -73,7 +82,7 @@ impl Requests {
             }
             _ => {}
         }
-        cx.reply(id, reply);
+        self.reply_when_shared(id, reply, before, cx);
     }
 }
 

@@ -1,9 +1,10 @@
 //! Requests of clients, on the node where they are asked.
 //!
 //! [`Requests`] owns the changes that were checked here and have not been delivered yet. It takes a request, refuses it or
-//! prepares it for all members, and concludes it when it comes back.
+//! prepares it for all members, and concludes it when it comes back. It also owns the replies that wait for other nodes.
 
 mod guards;
+mod peers;
 mod reserved;
 
 use cib::mask::{is_masked, stands_for};
@@ -17,13 +18,18 @@ use crate::{
     AttributeAction, AttributeUpdate, Body, Client, Feature, Refusal, RefusalCode, Reply, Request, RequestId,
 };
 pub(crate) use guards::Checked;
+pub(crate) use peers::constraints_before;
 
 /// Most commands that may wait while a join round is under way; further client requests are refused.
 const MOST_WAITING: usize = 1024;
 
+const TOO_MANY: &str = "too many requests are pending: try again in a moment";
+
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Requests {
     checked: Vec<Checked>,
+    #[serde(default)]
+    waiting: Vec<peers::Waiting>,
 }
 
 impl Requests {
@@ -45,8 +51,7 @@ impl Requests {
             _ => cx.output.outgoing().postponed(),
         };
         if waiting >= most {
-            let text = "too many requests are pending: try again in a moment".to_owned();
-            cx.reply(id, refused(RefusalCode::Busy, text));
+            cx.reply(id, refused(RefusalCode::Busy, TOO_MANY.to_owned()));
         } else if let Err(refusal) =
             crate::store::limits::check_names(&request).and_then(|()| reserved::permit(client, &request, cx))
         {

@@ -197,6 +197,7 @@ interface! {
     get "/v1/attributes" => routes::attributes,
     post "/v1/attributes" => routes::change_attribute,
     post "/v1/operations" => routes::operate,
+    post "/v1/nodes/ping" => routes::ping,
     post "/v1/nodes/services" => hosts::node_services,
     post "/v1/mask" => hosts::mask,
     post "/v1/notices" => hosts::notice,

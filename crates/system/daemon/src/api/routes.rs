@@ -113,7 +113,9 @@ pub(super) async fn change_cib(
     let caller = caller.using(&change.client);
     let change = convert::cib_change(change)?;
     let tried = change.dry_run.then(|| change.operation.clone());
-    let changed = match caller.ask(cluster::Request::Change(change), Some(ANSWER)).await? {
+    // its constraint may have to wait for a fencing (rule 5c.9.6)
+    let limit = (!cib::origin::is_drbd_handler(caller.client.agent.as_deref())).then_some(ANSWER);
+    let changed = match caller.ask(cluster::Request::Change(change), limit).await? {
         Reply::Changed { version, configuration, warnings } => {
             CibChanged { version: convert::version(&version), configuration, xml: None, warnings }
         }
@@ -167,6 +169,19 @@ pub(super) async fn status(caller: Caller, Asked(query): Asked<api::StatusQuery>
         status.checks = Some(super::checks::list(&caller).await);
     }
     Ok(Json(status))
+}
+
+/// Returns when the daemon of a cluster node has answered a new message.
+#[utoipa::path(post, path = "/v1/nodes/ping", request_body = api::Ping,
+    responses((status = 200, body = Done),
+              (status = 404, description = "A member's release is too old", body = Problem),
+              (status = 502, description = "The node is not a member", body = Problem),
+              (status = 504, description = "The node has not answered in time", body = Problem)))]
+pub(super) async fn ping(caller: Caller, Sent(ping): Sent<api::Ping>) -> Answer<Json<Done>> {
+    let limit = std::time::Duration::from_millis(ping.timeout_ms).min(ANSWER);
+    let timeout = u64::try_from(limit.as_millis()).unwrap_or(u64::MAX);
+    caller.ask(cluster::Request::Ping { node: ping.node, timeout }, Some(limit)).await?;
+    Ok(Json(Done::default()))
 }
 
 /// Transient node attributes, private ones included.

@@ -165,6 +165,7 @@ impl Relay<'_> {
                 status.settled = is_idle;
                 Ok(Reply::Status(Box::new(status)))
             }
+            Request::Ping { node, .. } => self.perform([calls::ping_node(node)]).await,
             Request::WaitSettled => {
                 while !self.is_idle().await {
                     tokio::time::sleep(POLL).await;

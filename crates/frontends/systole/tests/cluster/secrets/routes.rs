@@ -117,6 +117,7 @@ fn requests_for(host: &Host, method: &str, path: &str) -> Vec<(String, Value)> {
             json!({ "operation": "cleanup", "resource": "db" }),
             json!({ "operation": "register_fence_device", "device": "extra", "agent": "fence_none", "parameters": { "password": "******" } }),
         ]),
+        ("post", "/v1/nodes/ping") => post(vec![json!({ "node": "node1", "timeout_ms": 5000 })]),
         ("post", "/v1/nodes/services") => post(vec![json!({ "node": "node1", "running": true })]),
         ("post", "/v1/mask") => post(vec![json!({ "text": "it said S3CR-new" })]),
         ("post", "/v1/notices") => post(vec![json!({ "text": "a notice" })]),
