@@ -7,6 +7,7 @@ use change::{Configuration, Pair};
 use commands::service::Plan;
 use commands::watch::Watch;
 use commands::{Problem, Session, exit};
+use view::health::State;
 use view::health::hosts::CellState;
 use view::preview::{self, Preview};
 use view::why::Readiness;
@@ -187,6 +188,10 @@ pub(super) fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
         &Configuration::new(watch.session.cib()?),
         commands::health::live(watch.session).as_ref(),
     );
+    if let Some(service) = health.services.iter().find(|it| it.id == id && it.state == State::Disabled) {
+        println!("{id} is disabled; 'systole resource enable {}' starts it.", service.top);
+        return Ok(());
+    }
     let Some(service) = health.services.iter().find(|it| it.id == id && it.is_up()) else {
         let reasons = health.services.iter().filter(|it| it.id == id).flat_map(|it| &it.obstacles);
         let reasons = String::from_iter(reasons.map(|it| format!("\n  {}", commands::plain(&it.sentence()))));
