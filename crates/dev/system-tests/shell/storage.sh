@@ -4,7 +4,7 @@
 # Adapts the guides to emulated machines: long timeouts, and monitors at a tenth of their rate.
 [ ! -e /root/slow-host ] || pcs() {
     case "$1 $2" in
-    'cluster setup') set -- "$@" totem token=10000 ;;
+    'cluster setup') set -- "$@" totem "token=${TOKEN:-10000}" ;;
     'quorum device') set -- "${@:1:3}" timeout=30000 "${@:4}" ;;
     'cluster cib-push') sed -Ei '/<op /{/timeout="601s"/!{s/ timeout="[^"]*"//; s/ interval="([1-9][0-9]*)/&0/; s/<op /&timeout="601s" /}}' "$3" ;;
     esac
@@ -25,6 +25,9 @@ wizard_cib() {
 
 file_writer() { exec python3 -IS "$TESTS/vms/writer.py" "$@"; }
 mounted() { [[ $(</proc/mounts) == *" $1 "* ]]; }
+
+# Waits until the probe of this host has written to /srv/data.
+await_record() { touch /run/begun; await test "/srv/data/records/$HOSTNAME" -nt /run/begun; }
 
 drbd_is() { [[ -e /proc/drbd && $(</proc/drbd) == *"$1"* ]]; }
 no_fence_constraint() { lacks drbd-fence-by-handler cibadmin -Q -o constraints; }

@@ -37,6 +37,9 @@ const SLOW_BUILDS: [&str; 5] = [
     "machines::upgrade-busy",
 ];
 
+/// The tests on VMs that a release must pass, because only they can show these lost writes.
+const LOST_WRITES: [&str; 1] = ["vms::drbd-fencing"];
+
 /// A check that is neither a search nor a system test.
 pub struct Part<'a> {
     name: String,
@@ -53,6 +56,7 @@ pub fn scope_of(check: &str) -> Scope {
     match check {
         _ if searches::ALL.contains(&check) => Scope::Search,
         _ if check.starts_with(LONG_RANDOM) || SLOW_BUILDS.contains(&check) => Scope::SoakTest,
+        _ if LOST_WRITES.contains(&check) => Scope::SoakTest,
         system::ENGINES => Scope::Code,
         _ => Scope::SystemTest,
     }
@@ -245,7 +249,7 @@ mod tests {
     #[test]
     fn the_soak_names_tests_that_exist_and_leaves_the_last_upgrade_to_the_gate() {
         let folder = test_support::workspace_root().join("crates/dev/system-tests");
-        for test in SLOW_BUILDS {
+        for test in SLOW_BUILDS.into_iter().chain(LOST_WRITES) {
             assert!(folder.join(test.replace("::", "/") + ".txt").exists(), "{test}");
         }
         assert!(!is_in_soak("machines::upgrade-rolling"));

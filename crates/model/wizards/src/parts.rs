@@ -111,7 +111,14 @@ pub(crate) fn floating(id: &str) -> Draft {
 pub(crate) fn filesystem(id: &str, answers: &Answers) -> Draft {
     primitive(id, "ocf:heartbeat:Filesystem")
         .answers(answers, &["device", "directory", "fstype", "options"])
-        .times("60s", "60s", "20s", "40s")
+        .times("60s", "60s", "20s", filesystem_monitor_timeout(answers))
+}
+
+/// DRBD suspends writes during a fencing, and the monitor must outlast that.
+pub(crate) fn filesystem_monitor_timeout(answers: &Answers) -> &'static str {
+    let is_on_drbd =
+        answers.get("device").starts_with("/dev/drbd") || answers.has("drbd") || answers.has("drbd_resource");
+    if is_on_drbd { "300s" } else { "40s" }
 }
 
 /// A service, after the file system and the address that were asked for with it. Several stand in a group.

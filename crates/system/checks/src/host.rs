@@ -16,7 +16,7 @@ use crate::files::policy;
 use crate::needs::{Need, Wanted};
 use crate::network::Network;
 use crate::table::Kind;
-use crate::{Found, Input, access, units};
+use crate::{Found, Input, access, drbd, units};
 
 /// The kernel's limit.
 const MAX_LINKS: usize = 40;
@@ -108,6 +108,7 @@ impl Host {
             Kind::Device => self.device(need),
             Kind::Directory | Kind::File => self.path(need, Path::new(subject), |_, _| exists(true)),
             Kind::Config => self.config(need),
+            Kind::Drbd => Found { issues: drbd::check(self, subject, &need.file), ..Found::default() },
             Kind::MountPoint => self.mount_point(need),
             Kind::Boot => units::at_boot(subject),
             Kind::Readable | Kind::Writable => self.access(need),

@@ -6,6 +6,7 @@
 mod access;
 pub mod active;
 mod config;
+mod drbd;
 pub mod files;
 mod host;
 mod joining;
@@ -26,7 +27,7 @@ use std::time::Duration;
 
 use api::{ComparedItem, HostIssue, Impact};
 use serde::{Deserialize, Serialize};
-use view::health::hosts::{PULLED_IN, SKIPPED_TEST, STOP_RISK, note};
+use view::health::hosts::{DRBD_FENCING, DRBD_UNFENCING, PULLED_IN, SKIPPED_TEST, STOP_RISK, note};
 
 use host::Host;
 pub use joining::exclusive_units;
@@ -205,7 +206,11 @@ pub async fn run(input: Input) -> Result<Output, String> {
         found.items.retain(|item| !files::policy::is_covered(item.0.subject.as_ref(), &it.seeds.excluded));
         // these change when the service starts or stops, which repairs nothing
         let is_passing = |it: &mut HostIssue| [STOP_RISK, PULLED_IN, "local-data"].contains(&&*it.kind);
-        let risks = Vec::from_iter(found.issues.extract_if(.., is_passing));
+        let mut risks = Vec::from_iter(found.issues.extract_if(.., is_passing));
+        // DRBD's handlers have no effect on a start
+        let is_of_handler =
+            |it: &mut HostIssue| [DRBD_FENCING, DRBD_UNFENCING, SKIPPED_TEST].contains(&&*it.kind);
+        risks.extend(found.issues.extract_if(.., is_of_handler));
         let state = format!("{}{found:?}{}{}", it.definition, files.digest, files.directories);
         let fingerprint = format!("{FINGERPRINT_VERSION}{}", hex::encode(config::digest(state.as_bytes())));
         found.issues.extend(risks);

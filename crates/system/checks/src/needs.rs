@@ -15,7 +15,7 @@ use view::health::subjects::{self, Subjects};
 use crate::active::Test;
 use crate::files::Seeds;
 use crate::table::{Kind, Table};
-use crate::{Input, unit_resources};
+use crate::{Input, drbd, unit_resources};
 
 /// One thing to look for.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +29,8 @@ pub(crate) struct Need {
     pub user: Option<String>,
     /// The files that its resource excludes, which a pattern leaves out.
     pub excluded: Vec<String>,
+    /// The configuration file that defines the subject.
+    pub file: PathBuf,
 }
 
 impl Need {
@@ -40,6 +42,7 @@ impl Need {
             ignored: Vec::new(),
             user: None,
             excluded: Vec::new(),
+            file: PathBuf::new(),
         }
     }
 }
@@ -125,6 +128,10 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
         let directory = values.get("config").and_then(|it| Some(it.rsplit_once('/')?.0.to_owned()));
         values.extend(directory.map(|it| ("@config".to_owned(), it)));
         let mut needs = vec![Need::new(Kind::Agent, &agent, false)];
+        if let Some(name) = values.get("drbd_resource").filter(|_| agent == drbd::AGENT) {
+            let file = values.get("drbdconf").map_or(drbd::DEFAULT_FILE, String::as_str).into();
+            needs.push(Need { file, ..Need::new(Kind::Drbd, name, false) });
+        }
         let mut tests = Vec::new();
         for row in rows.entry(agent.clone()).or_insert_with(|| table.rows(&agent)).iter() {
             let Some((text, has_default)) = row.expand(&values) else { continue };

@@ -20,6 +20,8 @@ pub enum Kind {
     Alert,
     /// A path that the service's user must be able to read; no row names it.
     Readable,
+    /// The name of a DRBD resource, whose handlers are checked; no row names it.
+    Drbd,
     Program,
     User,
     Group,
@@ -44,10 +46,11 @@ pub enum Kind {
     Test,
 }
 
-const KINDS: [(&str, Kind); 18] = [
+const KINDS: [(&str, Kind); 19] = [
     ("agent", Kind::Agent),
     ("alert", Kind::Alert),
     ("readable", Kind::Readable),
+    ("drbd", Kind::Drbd),
     ("program", Kind::Program),
     ("user", Kind::User),
     ("group", Kind::Group),

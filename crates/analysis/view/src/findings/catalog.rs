@@ -80,4 +80,6 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (61, &[Warning], "A reboot does not wait long enough for resources to move."),
     (62, &[Warning], "A node is in the CIB, but not in the `corosync.conf` of the report or of Pacemaker."),
     (63, &[Warning], "SELinux is enforcing on a host, and lacks Systole's policy module."),
+    (64, &[Warning], "A DRBD resource lacks a fence handler that suspends writes until the peer is fenced."),
+    (65, &[Warning], "A DRBD resource lacks the handler `unfence-peer`."),
 ];

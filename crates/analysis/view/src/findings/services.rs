@@ -103,6 +103,12 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
         (health::hosts::PULLED_IN, _) => (50, PULLED_IN),
         ("notification", _) => (57, "nobody is notified of an outage"),
         ("selinux", _) => (63, "they may not connect to the daemon, and DRBD may then not be promoted there"),
+        (health::hosts::DRBD_FENCING, _) => {
+            (64, "a failover after a network failure can lose confirmed writes")
+        }
+        (health::hosts::DRBD_UNFENCING, _) => {
+            (65, "the handler's constraint can stay after a resynchronisation, and prevent a failover")
+        }
         ("unit-timeout", _) => (33, "a slow start fails, and a slow stop gets the node fenced"),
         ("slow-monitor", _) => (33, "one timeout restarts the service"),
         ("failed-start" | "failed-promote" | "failed-migration", _) => {

@@ -160,6 +160,12 @@ pub fn pulled_in(unit: &str, other: &str) -> HostIssue {
     HostIssue::new(PULLED_IN, other, Impact::Risk, text, fix)
 }
 
+/// The issue of a DRBD resource that can take writes before its peer is barred from promotion.
+pub const DRBD_FENCING: &str = "drbd-fencing";
+
+/// The issue of a DRBD resource without the handler `unfence-peer`.
+pub const DRBD_UNFENCING: &str = "drbd-unfencing";
+
 /// The kind of note for a unit whose stop can end in a fencing.
 pub const STOP_RISK: &str = "unit-stop";
 

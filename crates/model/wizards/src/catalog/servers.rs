@@ -103,7 +103,7 @@ fn nfs(answers: &crate::Answers) -> Vec<change::Change> {
     let (id, directory) = (answers.get("id"), answers.get("directory"));
     let files = primitive(format!("{id}-files"), "ocf:heartbeat:Filesystem")
         .answers(answers, &["device", "directory", "fstype"])
-        .times("60s", "60s", "20s", "40s");
+        .times("60s", "60s", "20s", crate::parts::filesystem_monitor_timeout(answers));
     let server = primitive(id, "ocf:heartbeat:nfsserver")
         .with("nfs_shared_infodir", &format!("{directory}/.nfsinfo"))
         // NFSv4 clients reclaim their locks only from a server with the same scope

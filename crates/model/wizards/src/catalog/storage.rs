@@ -58,7 +58,9 @@ pub(super) const DRBD: Wizard = Wizard {
     category: Category::Storage,
     title: "DRBD device",
     about: "A device that is replicated to a second node, and is writable on one of them. The DRBD resource must be \
-            configured on both nodes, with fence handlers: without them an outdated copy can be promoted.",
+            configured on both nodes, with 'fencing resource-and-stonith' and these handlers, or a failover can lose \
+            writes: fence-peer \"/usr/lib/drbd/crm-fence-peer.sh --timeout 31536000 --dc-timeout 31536000\" and \
+            unfence-peer \"/usr/lib/drbd/crm-unfence-peer.sh\". For DRBD 9, their names end in .9.sh.",
     parameters: &[
         ID,
         required("drbd_resource", Kind::Text, "name of the resource in DRBD's own configuration"),
