@@ -231,6 +231,7 @@ impl Plan {
         let changes = members.changes(survey, &self.id, first, &group)?;
         self.service.extend(changes);
         self.check_new_ids(configuration, container.is_none())?;
+        self.service.extend(members.mounts_first(configuration, existing, &group));
         let node = survey.service.nodes(|it| it.active).into_iter().next();
         self.sort_copies(&Vec::from_iter(members.all().rev()), node.as_ref());
         let runs = |node: &String| members.before.iter().all(|it| it.runs_on(node));

@@ -127,6 +127,31 @@ impl Members {
         Ok(changes)
     }
 
+    /// Moves the new mounts before the units that have joined `existing` earlier, which would otherwise write below the mount point.
+    pub fn mounts_first(
+        &self,
+        configuration: &Configuration,
+        existing: xml::NodeId,
+        group: &str,
+    ) -> Vec<Change> {
+        let joined = super::members_of(configuration, configuration.id(existing));
+        let all =
+            configuration.container(existing).map(|it| configuration.primitives(it)).unwrap_or_default();
+        let is_other_unit =
+            |it: &xml::NodeId| joined.contains(it) && !configuration.agent(*it).kind.ends_with(".mount");
+        let Some(first) = all.into_iter().take_while(|it| *it != existing).find(is_other_unit) else {
+            return Vec::new();
+        };
+        let beside = Beside { member: configuration.id(first).to_owned(), before: true };
+        let mounts = self.before.iter().map(|it| &it.service.name).filter(|name| name.ends_with(".mount"));
+        let moved = |name: &String| Change::Group {
+            id: group.to_owned(),
+            members: vec![default_id(name)],
+            beside: Some(beside.clone()),
+        };
+        mounts.map(moved).collect()
+    }
+
     /// The units that these pull in on every host, and that the cluster does not manage.
     pub fn offers(&self, main: &Survey, configuration: &Configuration) -> Vec<String> {
         let surveys = || self.all().chain([main]);
