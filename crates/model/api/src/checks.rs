@@ -167,7 +167,8 @@ pub struct ComparedItem {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub missing: bool,
     /// Arbitrary numbers for its content: as it is, and with less and less of its layout, comments and lines about single hosts.
-    /// Two copies are the same if the numbers at any position are. Empty if the content is not compared.
+    /// Two copies are the same if the numbers at any position are. If both have more than three, only the first and the last
+    /// two positions count; the others are for older releases. Empty if the content is not compared.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub versions: Vec<u32>,
 }

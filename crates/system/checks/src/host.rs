@@ -13,6 +13,7 @@ use platform::users::{CLUSTER_USER, Users};
 
 use crate::config::{self, Filter, MAX_BYTES};
 use crate::files::policy;
+use crate::files::record::Record;
 use crate::needs::{Need, Wanted};
 use crate::network::Network;
 use crate::table::Kind;
@@ -61,6 +62,8 @@ impl Host {
             .filter_map(|it| it.split('.').next())
             .filter(|it| !it.is_empty())
             .map(str::to_owned);
+        let nodes = Vec::from_iter(names);
+        let node = input.node.split('.').next().unwrap_or_default().to_owned();
         let path = format!("{}:{PATH}", input.path);
         Host {
             search: SearchPath {
@@ -72,9 +75,9 @@ impl Host {
             units: wanted.units.clone(),
             storage: wanted.storage.clone(),
             provided: wanted.provided.clone(),
-            node: input.node.split('.').next().unwrap_or_default().to_owned(),
-            nodes: names.clone().collect(),
-            filter: Filter { host_words: names.chain(addresses).collect() },
+            filter: Filter::new(&node, &nodes, &Vec::from_iter(addresses), Record::of_host()),
+            node,
+            nodes,
             network,
         }
     }
@@ -339,7 +342,7 @@ impl Host {
         let path = Path::new(&need.subject);
         let of_files = |files: Vec<PathBuf>| match files
             .iter()
-            .map(|it| config::read(it, MAX_BYTES))
+            .map(|it| config::read(it, MAX_BYTES).map(|content| (it.clone(), content)))
             .collect::<Result<Vec<_>, _>>()
         {
             Ok(contents) => {

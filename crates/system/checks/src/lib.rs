@@ -211,7 +211,9 @@ pub async fn run(input: Input) -> Result<Output, String> {
         let is_of_handler =
             |it: &mut HostIssue| [DRBD_FENCING, DRBD_UNFENCING, SKIPPED_TEST].contains(&&*it.kind);
         risks.extend(found.issues.extract_if(.., is_of_handler));
-        let state = format!("{}{found:?}{}{}", it.definition, files.digest, files.directories);
+        let mut stable = found.clone();
+        stable.items.iter_mut().for_each(|(_, digests)| digests.truncate(config::STABLE_DIGESTS));
+        let state = format!("{}{stable:?}{}{}", it.definition, files.digest, files.directories);
         let fingerprint = format!("{FINGERPRINT_VERSION}{}", hex::encode(config::digest(state.as_bytes())));
         found.issues.extend(risks);
         let is_partial = files.untested.contains(view::health::files::TIMED_OUT);

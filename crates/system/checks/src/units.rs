@@ -65,7 +65,8 @@ fn definition(host: &Host, unit: &Unit) -> (ComparedItem, Vec<Vec<u8>>) {
         .next()
         .into_iter()
         .chain(files.filter(|it| !it.starts_with("/run") && !it.ends_with(unit_guard::FILE)));
-    let contents = Vec::from_iter(files.filter_map(|it| config::read(&it, MAX_BYTES).ok()));
+    let contents =
+        Vec::from_iter(files.filter_map(|it| config::read(&it, MAX_BYTES).ok().map(|content| (it, content))));
     let item =
         ComparedItem { kind: "unit".to_owned(), subject: unit.name().to_owned(), ..ComparedItem::default() };
     (item, host.filter.digests(&contents, &["Description", "Documentation"].map(str::to_owned)))

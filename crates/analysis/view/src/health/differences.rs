@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use api::{ComparedItem, HostChecks, HostIssue, Impact, Listener, ResourceChecks};
 
+use super::files::is_same;
 use super::hosts::missing;
 
 /// A pattern that differs is replaced by its files that do, unless it is accepted as a whole.
@@ -53,7 +54,7 @@ fn covers(pattern: &ComparedItem, file: &ComparedItem) -> bool {
 
 fn compare(it: &ComparedItem, other: &ComparedItem, active_node: &str) -> Option<HostIssue> {
     let text = match (it.missing, other.missing) {
-        _ if it.versions.iter().zip(&other.versions).any(|(a, b)| a == b) => return None,
+        _ if is_same(&it.versions, &other.versions) => return None,
         (true, false) => return Some(missing(&it.kind, &it.subject, Impact::Doubt)),
         _ if it.versions.is_empty() => return None,
         (false, true) => format!("{} exists, but not on {active_node}", it.subject),

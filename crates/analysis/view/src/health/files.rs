@@ -31,6 +31,14 @@ pub const NO_TEST: &str =
 
 pub const TIMED_OUT: &str = "the search for its files has timed out, so they were not compared";
 
+/// Whether two copies of a file with these [versions](ComparedItem::versions) count as the same.
+pub fn is_same<T: PartialEq>(one: &[T], other: &[T]) -> bool {
+    // releases up to 0.6.0 have at most three, of which all but the first omit every line that names a host
+    let is_exact = one.len() > 3 && one.len() == other.len();
+    let counts = |at: usize| !is_exact || at == 0 || at + 2 >= one.len();
+    one.iter().zip(other).enumerate().any(|(at, (one, other))| one == other && counts(at))
+}
+
 fn key(kind: &str, subject: &Path) -> String {
     HostIssue::new(kind, &subject.to_string_lossy(), Impact::Doubt, "", "").key()
 }
@@ -86,6 +94,11 @@ pub(super) fn differences(
     for it in found.iter_mut().filter(|it| matches!(&*it.kind, CONFIG | CERTIFICATE)) {
         it.fix += &format!("; 'systole service sync {id}' on {node} copies its files");
     }
+    if own.files.iter().chain(&active.files).any(|it| it.kind == SEARCH && it.missing) {
+        let text = format!("only some of its files were compared with {node}, because there are too many");
+        let fix = format!("'systole service files {id} --exclude DIRECTORY' leaves some out");
+        found.push(HostIssue::new(SEARCH, "files", Impact::Unknown, text, fix));
+    }
     found
 }
 
@@ -102,7 +115,7 @@ fn compare(own: &[ComparedItem], active: &[ComparedItem], node: &str) -> Vec<Hos
     for other in active.iter().filter(|it| !it.missing && !["", SEARCH, DATA].contains(&&*it.kind)) {
         let (kind, path) = (&*other.kind, &*other.subject);
         found.extend(match here.get(kind, path) {
-            Some(it) if it.versions.iter().zip(&other.versions).any(|(a, b)| a == b) => None,
+            Some(it) if is_same(&it.versions, &other.versions) => None,
             Some(it) if it.missing && kind == TREE => Some(absent(DIRECTORY, path)),
             Some(it) if it.missing => Some(absent(kind, path)),
             Some(it) if it.versions.is_empty() || other.versions.is_empty() => None,
@@ -122,11 +135,11 @@ fn compare(own: &[ComparedItem], active: &[ComparedItem], node: &str) -> Vec<Hos
     }
     for it in own.iter().filter(is_content).filter(|it| !it.missing) {
         let other = there.get(&it.kind, &it.subject);
-        let is_same = other.is_some_and(|other| it.versions.iter().zip(&other.versions).any(|(a, b)| a == b));
+        let is_equal = other.is_some_and(|other| is_same(&it.versions, &other.versions));
         // the directory of a service that the active node does not have is not in use
         let is_surplus =
             other.is_some_and(|it| it.missing) || there.lacks(&it.subject).is_some_and(|it| !it.missing);
-        if is_surplus && !is_same && it.kind != GENERATED {
+        if is_surplus && !is_equal && it.kind != GENERATED {
             found.insert(issue(it, "exists, but not", &correct));
         }
     }
@@ -185,6 +198,19 @@ mod tests {
         assert_eq!(found(active, ""), "");
         assert_eq!(found("search::- tree:/a:", active), "");
         assert_eq!(found("search:: tree:/a: config:/a/x:2", active), "");
+    }
+
+    #[test]
+    fn a_search_that_was_cut_short_on_either_host_makes_the_failover_unknown() {
+        let host = |missing| ResourceChecks {
+            files: vec![ComparedItem { kind: SEARCH.into(), missing, ..ComparedItem::default() }],
+            ..ResourceChecks::default()
+        };
+        for (own, active) in [(false, false), (true, false), (false, true)] {
+            let impacts =
+                differences(&host(own), &host(active), "shop", "n1").into_iter().map(|it| it.impact);
+            assert_eq!(Vec::from_iter(impacts), Vec::from_iter((own || active).then_some(Impact::Unknown)));
+        }
     }
 
     #[test]

@@ -12,7 +12,7 @@ const LISTED: usize = 8;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole service sync nginx --dry-run\n  systole service sync nginx --approve\n  certbot renew --deploy-hook 'systole service sync nginx'\n  systole service sync --scripts\n\nIt needs root on a cluster node, and copies only paths that root has approved. If a test or the reload fails, the other hosts are restored.\nExits with 1 if it has failed, or has left out a node or a path that is not approved."
+    after_help = "Examples:\n  systole service sync nginx --dry-run\n  systole service sync nginx --approve\n  certbot renew --deploy-hook 'systole service sync nginx'\n  systole service sync --scripts\n\nIt needs root on a cluster node, and copies only paths that root has approved. If a test or the reload fails, the other hosts are restored.\nExits with 1 if it has failed, or has left out a node or a file that may have changed."
 )]
 pub struct Sync {
     /// The service, as 'systole service list' names it
@@ -30,6 +30,12 @@ pub struct Sync {
     /// Replace files that are newer on another host
     #[arg(long)]
     overwrite_newer: bool,
+    /// Let the other hosts keep the lines of this file that the command has asked about
+    #[arg(long, value_name = "FILE")]
+    keep_lines: Vec<PathBuf>,
+    /// Replace the lines of this file that the command has asked about
+    #[arg(long, value_name = "FILE")]
+    replace_lines: Vec<PathBuf>,
     /// Test this host's files and show what would be copied, without changing anything
     #[arg(long)]
     dry_run: bool,
@@ -88,9 +94,14 @@ impl Sync {
             true => println!("Nothing was done. This is what would happen to {what}:"),
             false => println!("Copying {what}:"),
         }
-        let flags =
-            Flags { delete: self.delete, overwrite_newer: self.overwrite_newer, dry_run: self.dry_run };
-        let outcome = sender.run(flags, &|line| println!("  {}", commands::plain(line)));
+        let flags = Flags {
+            delete: self.delete,
+            overwrite_newer: self.overwrite_newer,
+            dry_run: self.dry_run,
+            keep_lines: self.keep_lines.clone(),
+            replace_lines: self.replace_lines.clone(),
+        };
+        let outcome = sender.run(&flags, &|line| println!("  {}", commands::plain(line)));
         if !self.dry_run {
             crate::steps::refresh_checks();
         }
@@ -99,7 +110,7 @@ impl Sync {
             "the paths that need approval were not copied: run it at a terminal, or with --approve".to_owned()
         });
         let missed = (!sender.missed.is_empty()).then(|| format!("{} did not get the files: run it again later; 'systole verify' shows the difference until then", sender.missed.join(", ")));
-        match Vec::from_iter(unapproved.into_iter().chain(missed)) {
+        match Vec::from_iter(unapproved.into_iter().chain(missed).chain(sender.gaps)) {
             gaps if gaps.is_empty() => Ok(()),
             gaps => Err(Problem::new(exit::ERROR, gaps.join("\n"))),
         }

@@ -11,7 +11,7 @@ use view::health::files::{
 };
 
 use super::{Files, Role, Seeds, search};
-use crate::config::{self, MAX_BYTES, digest};
+use crate::config::{self, MAX_BYTES, STABLE_DIGESTS, digest};
 use crate::host::{Host, Place};
 use crate::needs::Need;
 use crate::table::Kind;
@@ -65,7 +65,9 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
         };
         let content = || found.as_ref().and_then(|it| config::read(&it.0, MAX_BYTES).ok());
         let (kind, mut digests) = match (entry.role, &found) {
-            (Role::Config, Some(_)) => (CONFIG, host.filter.digests(&Vec::from_iter(content()), &[])),
+            (Role::Config, Some(_)) => {
+                (CONFIG, host.filter.digests(&Vec::from_iter(content().map(|it| (path.clone(), it))), &[]))
+            }
             // a file of variables that is absent equals one that has only comments
             (Role::Config, None)
                 if path.starts_with("/etc/default") || path.starts_with("/etc/sysconfig") =>
@@ -83,7 +85,8 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
                 (DIRECTORY, Vec::from_iter(found.iter().map(|it| digest(owner(&it.1).as_bytes()))))
             }
         };
-        if digests.len() == 3 {
+        let stable = digests.iter().take(STABLE_DIGESTS).next_back().cloned();
+        if digests.len() >= STABLE_DIGESTS {
             digests.remove(1);
         }
         if entry.role.is_copied()
@@ -91,9 +94,7 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
         {
             // the service does not read the script of its check
             if !path.starts_with(change::service_check::SCRIPTS) {
-                contents.extend(
-                    path.as_os_str().as_encoded_bytes().iter().chain(digests.last().into_iter().flatten()),
-                );
+                contents.extend(path.as_os_str().as_encoded_bytes().iter().chain(stable.iter().flatten()));
                 report.changed_ms = report.changed_ms.max(changed(data));
                 report.has_config |= !files.of_unit.contains(path);
             }

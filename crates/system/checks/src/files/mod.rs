@@ -5,10 +5,12 @@
 
 mod identity;
 pub(crate) mod items;
+pub(crate) mod lines;
 pub mod merge;
 mod names;
 mod packages;
 pub mod policy;
+pub mod record;
 mod search;
 mod service;
 #[cfg(test)]
@@ -17,6 +19,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+pub use lines::host_words;
 pub use service::Service;
 pub(crate) use service::script_seeds;
 
@@ -68,6 +71,8 @@ pub struct Files {
     pub written: BTreeSet<PathBuf>,
     /// What was left out, a sentence each.
     pub untested: BTreeSet<String>,
+    /// The paths that would be copied if they could be read whole, each with the reason as the end of a sentence about it.
+    pub skipped: BTreeMap<PathBuf, String>,
     /// It has reached a limit.
     pub is_cut_short: bool,
 }

@@ -1,8 +1,8 @@
 //! The search itself. All calls block.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::fs;
 use std::path::{Component, Path, PathBuf};
+use std::{fs, io};
 
 use platform::unit::{self, Unit};
 
@@ -138,14 +138,29 @@ impl Search<'_> {
         if !matches!(self.place(directory), Some(Place::Here(_, data)) if data.is_dir()) {
             return Vec::new();
         }
-        let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-        let mut all =
-            Vec::from_iter(entries.take(MAX_LISTED.saturating_sub(self.listed)).map(|it| it.path()));
+        let room = MAX_LISTED.saturating_sub(self.listed);
+        let listed = fs::read_dir(directory)
+            .and_then(|entries| entries.take(room).map(|it| Ok(it?.path())).collect::<io::Result<Vec<_>>>());
+        let mut all = listed.unwrap_or_else(|error| {
+            self.skip(directory, format!("cannot be read ({error})"));
+            Vec::new()
+        });
         self.listed += all.len();
         self.files.is_cut_short |= self.listed >= MAX_LISTED;
         all.retain(|it| !policy::is_backup(it) && ![".git", ".svn", ".hg"].contains(&name(it)));
+        for path in Vec::from_iter(all.extract_if(.., |it| !policy::is_plain(it))) {
+            if !policy::is_covered(&path, &self.seeds.excluded) {
+                self.skip(&path, "has a name that is not plain UTF-8".to_owned());
+            }
+        }
         all.sort();
         all
+    }
+
+    fn skip(&mut self, path: &Path, reason: String) {
+        let shown = path.to_string_lossy().replace(char::is_control, "?");
+        self.files.untested.insert(format!("{shown} {reason}, and is neither compared nor copied"));
+        self.files.skipped.insert(path.to_owned(), reason);
     }
 
     /// `None` for a path that is not looked at.
@@ -164,8 +179,10 @@ impl Search<'_> {
         }
         match self.host.find(path) {
             Place::Storage => None,
+            // a long word of a file only looks like a path
+            Place::Unreadable(error) if error.kind() == io::ErrorKind::InvalidFilename => None,
             Place::Unreadable(error) => {
-                self.files.untested.insert(format!("{} cannot be read ({error})", path.display()));
+                self.skip(path, format!("cannot be read ({error})"));
                 None
             }
             place => Some(place),
@@ -243,9 +260,11 @@ impl Search<'_> {
                     |it| format!("cannot be read ({it})"),
                     |_| "is larger than 1 MiB".to_owned(),
                 );
-                self.files
-                    .untested
-                    .insert(format!("{} {reason}, and is neither compared nor copied", path.display()));
+                self.skip(path, reason);
+                // a table without a source is data at any size
+                if TABLE_ENDINGS.contains(&ending(path)) && !path.with_extension("").exists() {
+                    self.files.skipped.remove(path);
+                }
                 return self.add(path, Role::Other);
             }
         };

@@ -26,6 +26,8 @@ pub struct Service {
     pub resources: Vec<(String, Call)>,
     /// This host's name and addresses.
     pub own_words: Vec<String>,
+    /// The names of all nodes, without their domains.
+    pub nodes: Vec<String>,
     /// Patterns of files, each with the words that begin lines about one host.
     pub ignored: Vec<(String, Vec<String>)>,
     pub excluded: Vec<String>,
@@ -75,9 +77,12 @@ impl Service {
         let input = Input { node: node.to_owned(), now, with_calls: true, data, ..Input::default() };
         let wanted = needs::all(&typed, &Table::of_host(&crate::tables()).0, &input);
         let host = Host::new(&input, &wanted);
-        let others = |word: &&String| **word == host.node || !host.nodes.contains(word);
-        let own_words = host.filter.host_words.iter().filter(others).cloned().collect();
-        let mut service = Service { own_words, storage: wanted.storage.clone(), ..Service::default() };
+        let mut service = Service {
+            own_words: host.filter.own_words.clone(),
+            nodes: host.nodes.clone(),
+            storage: wanted.storage.clone(),
+            ..Service::default()
+        };
         let Some(name) = name else {
             service.is_allowed = true;
             service.files = search::run(&host, &super::script_seeds(&wanted), None);
@@ -129,6 +134,7 @@ impl Service {
         own.data_elsewhere.extend(files.data_elsewhere);
         own.written.extend(files.written);
         own.untested.extend(files.untested);
+        own.skipped.extend(files.skipped);
         own.is_cut_short |= files.is_cut_short;
     }
 
@@ -145,7 +151,7 @@ impl Service {
                 Some("is on storage that the cluster mounts")
             }
             () if self.files.is_data(path) => Some("is data"),
-            () if entry.is_some_and(|it| !it.role.is_copied()) => {
+            () if entry.is_some_and(|it| !it.role.is_copied()) && !self.files.skipped.contains_key(path) => {
                 Some("is data, or a part of the host's identity")
             }
             () => None,

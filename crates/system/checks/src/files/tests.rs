@@ -99,3 +99,20 @@ fn a_search_ends_at_its_limit_and_says_so() {
     let files = search::run(&Host::new(&Input::default(), &Wanted::default()), &seeds, None);
     assert!(files.is_cut_short && files.entries.len() < 700 && files.untested.len() == 1);
 }
+
+#[test]
+fn a_search_names_the_files_that_it_could_not_take() {
+    let root = tempfile::tempdir().unwrap();
+    for name in ["large.conf", "excluded.conf", "data.db"] {
+        fs::File::create(root.path().join(name)).unwrap().set_len(MAX_BYTES + 1).unwrap();
+    }
+    fs::write(root.path().join("tab\t.conf"), "").unwrap();
+    let seeds = Seeds {
+        added: vec![root.path().join("*").display().to_string()],
+        excluded: vec![root.path().join("excluded.conf").display().to_string()],
+        root: root.path().into(),
+        ..Seeds::default()
+    };
+    let files = search::run(&Host::new(&Input::default(), &Wanted::default()), &seeds, None);
+    assert_eq!(Vec::from_iter(files.skipped.keys().map(|it| policy::name(it))), ["large.conf", "tab\t.conf"]);
+}

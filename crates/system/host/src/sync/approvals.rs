@@ -30,7 +30,7 @@ pub(super) fn add(places: &Places, subject: &Subject, paths: &BTreeSet<PathBuf>)
     files::save(&path(places), &all)
 }
 
-pub(crate) fn forget(places: &Places) -> io::Result<()> {
+pub(super) fn forget(places: &Places) -> io::Result<()> {
     files::remove(&path(places))
 }
 

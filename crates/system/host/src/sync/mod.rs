@@ -1,14 +1,17 @@
 //! `systole service sync`: copies a service's configuration to the other nodes (`docs/guides/service-files.md`).
 //!
 //! [`Sender`] leads, in root's command. Each receiver decides for itself what it writes, tests the result, and keeps what it has
-//! replaced. Contents travel as [`Secret`], and no text here quotes them.
+//! replaced. Contents travel as [`Secret`], and no text that is logged quotes them.
 
 mod approvals;
+mod changes;
+mod own_lines;
 mod receive;
 mod send;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod xattrs;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -16,10 +19,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use checks::files::Service;
+use checks::files::record::{FileRecord, Layout};
 use serde::{Deserialize, Serialize};
 
 use crate::{Places, Secret};
-pub(crate) use approvals::forget;
 pub(crate) use receive::perform;
 pub use send::{Flags, Sender};
 
@@ -52,6 +55,10 @@ pub enum Job {
         subject: Subject,
         paths: BTreeSet<PathBuf>,
     },
+    /// Remember this about the files of a finished copy. Release 0.6.0 does not know it.
+    Record {
+        files: BTreeMap<PathBuf, FileRecord>,
+    },
 }
 
 impl Job {
@@ -70,6 +77,7 @@ impl std::fmt::Display for Job {
             Job::Restore { id } => return write!(f, "undo the copy {}", id.escape_default()),
             Job::Reload { .. } => "reload a service if it is active",
             Job::Approve { .. } => "store the approved paths",
+            Job::Record { .. } => "store the record of a copy",
         })
     }
 }
@@ -86,6 +94,9 @@ pub struct Order {
     present: BTreeSet<PathBuf>,
     /// The sender's name and addresses.
     words: Vec<String>,
+    /// `None` from release 0.6.0.
+    #[serde(default)]
+    knowledge: Option<own_lines::Knowledge>,
     delete: bool,
     overwrite_newer: bool,
 }
@@ -98,6 +109,9 @@ struct File {
     /// Seconds and nanoseconds.
     modified: (i64, i64),
     content: Option<Secret>,
+    /// Those that it has, or keeps, on this host. `None` in an order, and for a new file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    xattrs: Option<xattrs::Xattrs>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,7 +119,11 @@ struct Attributes {
     /// Names; a number for an id without a name.
     user: String,
     group: String,
+    /// The group's bits are what the owning group may do. Release 0.6.0 has the mask there if the file has an ACL.
     mode: u32,
+    /// That of its ACL, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    mask: Option<u32>,
 }
 
 impl File {
@@ -136,10 +154,17 @@ enum Step {
 
 /// The answer to each job.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 struct Report {
     /// The cluster never runs the service there.
     is_banned: bool,
     steps: BTreeMap<PathBuf, Step>,
+    /// The host's name and addresses, in a comparison. `None` from release 0.6.0.
+    words: Option<Vec<String>>,
+    /// Its search has reached a limit.
+    is_cut_short: bool,
+    /// In a plan, for the files whose content was sent.
+    layouts: BTreeMap<PathBuf, Layout>,
     /// Sentences.
     notes: Vec<String>,
     /// Why the test or the reload has failed. It may quote a program, so it is not logged.
@@ -161,12 +186,22 @@ impl Local {
         Ok(Local { client, status })
     }
 
+    /// A test or a question may quote a line with a password.
+    fn masked(&mut self, text: &str) -> String {
+        self.client.mask(text).unwrap_or_else(|_| "its output cannot be shown".to_owned())
+    }
+
     fn service(&mut self, subject: &Subject) -> io::Result<Service> {
         let cib = self.client.cib(&api::CibQuery::default()).map_err(io::Error::other)?;
         let reports = self.status.checks.clone().unwrap_or_default().hosts;
         Service::find(&cib, reports, &self.status.node, subject.as_deref(), crate::now() / 1000)
             .map_err(io::Error::other)
     }
+}
+
+/// For a host that leaves its cluster.
+pub(crate) fn forget(places: &Places) -> io::Result<()> {
+    approvals::forget(places).and_then(|()| own_lines::forget(places))
 }
 
 /// Whether Corosync has this node as a member now, which takes more than a line in its file.

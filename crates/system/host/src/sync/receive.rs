@@ -6,12 +6,13 @@ use std::time::Duration;
 use std::{fs, io};
 
 use api::{HostIssue, Impact};
-use checks::files::{Role, Service, merge, policy};
+use checks::files::{Service, policy};
 use platform::unit::Unit;
 use serde::{Deserialize, Serialize};
 
+use super::changes::Plan;
 use super::tree::Tree;
-use super::{File, Job, Local, Order, Report, Step, approvals};
+use super::{File, Job, Local, Order, Report, Step, approvals, own_lines};
 use crate::wire::{Answer, Reply};
 use crate::{Places, files, program};
 
@@ -33,20 +34,18 @@ struct Undo {
 }
 
 pub(crate) fn perform(places: &Places, job: Job) -> Reply {
-    let (tree, service) = (Tree::of(places), |subject| Local::connect(places)?.service(subject));
+    let service = |subject| Local::connect(places)?.service(subject);
     let report = match &job {
-        Job::Compare { subject, digests } => {
-            let service = service(subject)?;
-            // the answer would confirm a guess at any file's content
-            let has = |path: &Path, digest: &String| {
-                service.ban(path, true).is_none()
-                    && tree.read(path).is_ok_and(|it| it.is_some_and(|it| it.digest() == *digest))
-            };
-            let steps = digests.iter().filter(|it| !has(it.0, it.1)).map(|it| (it.0.clone(), Step::Replace));
-            Report { is_banned: !service.is_allowed, steps: steps.collect(), ..Report::default() }
-        }
+        Job::Compare { subject, digests } => compare(&Tree::of(places), &service(subject)?, digests),
         Job::Plan(order) => {
-            Report { steps: plan(&tree, &service(&order.subject)?, order).0, ..Report::default() }
+            let mut local = Local::connect(places)?;
+            let Plan { mut report, .. } = Plan::of(places, &local.service(&order.subject)?, order)?;
+            let reasons = report
+                .steps
+                .values_mut()
+                .filter_map(|it| if let Step::Refuse(text) = it { Some(text) } else { None });
+            reasons.chain(&mut report.notes).for_each(|text| *text = local.masked(text));
+            report
         }
         Job::Apply { id, order } => {
             let service = service(&order.subject)?;
@@ -57,88 +56,27 @@ pub(crate) fn perform(places: &Places, job: Job) -> Reply {
         Job::Approve { subject, paths } => {
             approvals::add(places, subject, paths).map(|()| Report::default())?
         }
+        Job::Record { files } => own_lines::store(places, files).map(|()| Report::default())?,
     };
     Ok(Answer::Content(serde_json::to_vec(&report).map_err(io::Error::other)?.into()))
 }
 
-/// The steps, and what each of the changed paths becomes.
-type Plan = (BTreeMap<PathBuf, Step>, BTreeMap<PathBuf, Option<File>>);
-
-pub(super) fn plan(tree: &Tree, service: &Service, order: &Order) -> Plan {
-    let (mut steps, mut changes) = Plan::default();
-    for (path, new) in &order.files {
-        match plan_file(tree, service, order, path, new)
-            .unwrap_or_else(|it| Some((Step::Refuse(it.to_string()), None)))
-        {
-            Some((step, file)) => {
-                steps.insert(path.clone(), step);
-                changes.extend(file.map(|it| (path.clone(), Some(it))));
-            }
-            None => continue,
-        }
+fn compare(tree: &Tree, service: &Service, digests: &BTreeMap<PathBuf, String>) -> Report {
+    // the answer would confirm a guess at any file's content
+    let is_of_service = |path: &Path| {
+        service.ban(path, true).is_none()
+            || policy::ban(path, true).is_none() && service.files.entries.contains_key(path)
+    };
+    let differing = digests
+        .iter()
+        .filter(|(path, digest)| !is_of_service(path) || tree.digest(path).as_ref() != Some(digest));
+    Report {
+        is_banned: !service.is_allowed,
+        steps: differing.map(|(path, _)| (path.clone(), Step::Replace)).collect(),
+        words: Some(service.own_words.clone()),
+        is_cut_short: service.files.is_cut_short,
+        ..Report::default()
     }
-    for (path, entry) in &service.files.entries {
-        let is_surplus = order.present.iter().all(|it| !it.starts_with(path))
-            && order.trees.iter().any(|it| path.starts_with(it));
-        let may_go = entry.role.is_copied() && service.ban(path, entry.role == Role::Certificate).is_none();
-        if is_surplus && may_go && tree.read(path).is_ok_and(|it| it.is_some()) {
-            steps.insert(path.clone(), if order.delete { Step::Delete } else { Step::Keep });
-            changes.extend(order.delete.then(|| (path.clone(), None)));
-        }
-    }
-    (steps, changes)
-}
-
-/// `None` if the host has it already.
-fn plan_file(
-    tree: &Tree,
-    service: &Service,
-    order: &Order,
-    path: &Path,
-    new: &File,
-) -> io::Result<Option<(Step, Option<File>)>> {
-    let is_certificate = new.is_link || new.content.is_none() || policy::is_pem(new.bytes());
-    let ban = match service.ban(path, is_certificate) {
-        None => service.ban(&tree.real(path)?, is_certificate),
-        ban => ban,
-    };
-    if let Some(reason) = ban {
-        return Ok(Some((Step::Skip(format!("{reason} there")), None)));
-    }
-    tree.ids(&new.attributes)?;
-    let Some(old) = tree.read(path)? else {
-        new.content.as_ref().ok_or_else(|| io::Error::other("was removed in the meantime"))?;
-        return Ok(Some((Step::Create, Some(new.clone()))));
-    };
-    let content = match &new.content {
-        None => old.content.clone(),
-        Some(content) if new.is_link || old.is_link => Some(content.clone()),
-        Some(_) => {
-            let merged = merge::merged(
-                new.bytes(),
-                &order.words,
-                old.bytes(),
-                &service.own_words,
-                &service.ignored_in(path),
-            );
-            let conflict = "has a line about one host, which a line about the other would replace: edit that line there first";
-            Some(merged.ok_or_else(|| io::Error::other(conflict))?.into())
-        }
-    };
-    let file = File {
-        content,
-        is_link: if new.content.is_some() { new.is_link } else { old.is_link },
-        ..new.clone()
-    };
-    let step = match () {
-        () if file.digest() == old.digest() && file.attributes == old.attributes => return Ok(None),
-        () if file.digest() == old.digest() => Step::Adjust,
-        () if old.modified > new.modified && !order.overwrite_newer => {
-            return Err(io::Error::other("is newer there: copy from that host, or use --overwrite-newer"));
-        }
-        () => Step::Replace,
-    };
-    Ok(Some((step, Some(file))))
 }
 
 fn backups(places: &Places) -> PathBuf {
@@ -161,8 +99,10 @@ pub(super) fn apply(
 ) -> io::Result<Report> {
     let _lock = files::lock(&backups(places))?;
     let (tree, directory) = (Tree::of(places), backup(places, id)?);
-    let (steps, changes) = plan(&tree, service, order);
+    let Plan { report: Report { steps, .. }, changes } = Plan::of(places, service, order)?;
     if let Some((path, Step::Refuse(reason))) = steps.iter().find(|it| matches!(it.1, Step::Refuse(_))) {
+        // this error is logged, and the further lines quote the file
+        let reason = reason.lines().next().unwrap_or_default().trim_end_matches(':');
         return Err(io::Error::other(format!("{} {reason}", path.display())));
     }
     if changes.is_empty() {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::io::{self, Read, Write};
-use std::os::fd::OwnedFd;
+use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
@@ -13,10 +13,14 @@ use checks::files::MAX_BYTES;
 use rustix::fs::{self as at, AtFlags, FileType, Gid, Mode, OFlags, Stat, Timespec, Timestamps, Uid};
 use rustix::io::Errno;
 
+use super::xattrs::{self, Inode, Xattrs};
 use super::{Attributes, File};
 use crate::{Places, Secret, files, program};
 
 const MAX_LINKS: usize = 40;
+
+/// A file that is too large for a copy is still compared up to this size.
+const MAX_COMPARED: u64 = 64 << 20;
 
 const DIRECTORY: OFlags =
     OFlags::RDONLY.union(OFlags::DIRECTORY).union(OFlags::NOFOLLOW).union(OFlags::CLOEXEC);
@@ -62,15 +66,12 @@ impl Tree {
         self.accounts.borrow_mut().entry((database, key.to_owned())).or_insert_with(ask).clone()
     }
 
-    fn attributes(&self, stat: &Stat) -> Attributes {
+    fn attributes(&self, stat: &Stat, xattrs: &Xattrs) -> Attributes {
+        let (mode, mask) = xattrs.permissions(stat.st_mode);
         let name = |database, id: u32| {
             self.account(database, &id.to_string()).map_or_else(|| id.to_string(), |it| it.0)
         };
-        Attributes {
-            user: name("passwd", stat.st_uid),
-            group: name("group", stat.st_gid),
-            mode: stat.st_mode & 0o7777,
-        }
+        Attributes { user: name("passwd", stat.st_uid), group: name("group", stat.st_gid), mode, mask }
     }
 
     /// # Errors
@@ -157,10 +158,12 @@ impl Tree {
     ) -> io::Result<()> {
         at::mkdirat(parent, name, Mode::RWXU)?;
         let handle = at::openat(parent, name, DIRECTORY, Mode::empty())?;
-        if let Some((user, group)) = attributes.map(|it| self.ids(it)).transpose()? {
-            at::fchown(&handle, user, group)?;
-        }
-        Ok(at::fchmod(&handle, Mode::from_raw_mode(attributes.map_or(0o755, |it| it.mode)))?)
+        let Some(attributes) = attributes else {
+            return Ok(at::fchmod(&handle, Mode::from_raw_mode(0o755))?);
+        };
+        let (user, group) = self.ids(attributes)?;
+        at::fchown(&handle, user, group)?;
+        xattrs::set_permissions(handle.as_fd(), attributes, None)
     }
 
     pub fn parent(&self, path: &Path) -> io::Result<Option<Parent>> {
@@ -185,20 +188,39 @@ impl Tree {
 
     /// Of a directory; `None` for anything else.
     pub fn directory(&self, path: &Path) -> Option<Attributes> {
-        let stat = at::statat(self.parent(path).ok()??.handle, name(path), AtFlags::empty()).ok()?;
-        (kind(&stat) == FileType::Directory).then(|| self.attributes(&stat))
+        let flags = DIRECTORY.difference(OFlags::NOFOLLOW);
+        let handle = at::openat(self.parent(path).ok()??.handle, name(path), flags, Mode::empty()).ok()?;
+        Some(self.attributes(&at::fstat(&handle).ok()?, &Xattrs::read(&Inode::Open(handle.as_fd())).ok()?))
+    }
+
+    /// Whether it is known not to exist.
+    pub fn lacks(&self, path: &Path) -> bool {
+        let is_missing = |it: Parent| {
+            matches!(at::statat(it.handle, name(path), AtFlags::SYMLINK_NOFOLLOW), Err(Errno::NOENT))
+        };
+        self.parent(path).is_ok_and(|it| it.is_none_or(is_missing))
+    }
+
+    /// As [`File::digest`]. `None` if it does not exist, or cannot be read.
+    pub fn digest(&self, path: &Path) -> Option<String> {
+        Some(self.read_up_to(path, MAX_COMPARED).ok()??.digest())
     }
 
     /// `None` if it does not exist. A link is read, not followed. Errors are the end of a sentence about the path.
     pub fn read(&self, path: &Path) -> io::Result<Option<File>> {
+        self.read_up_to(path, MAX_BYTES)
+    }
+
+    fn read_up_to(&self, path: &Path, limit: u64) -> io::Result<Option<File>> {
         let Some(Parent { handle, .. }) = self.parent(path)? else { return Ok(None) };
         let mut stat = match at::statat(&handle, name(path), AtFlags::SYMLINK_NOFOLLOW) {
             Err(Errno::NOENT) => return Ok(None),
             stat => stat?,
         };
         let (is_link, mut content) = (kind(&stat) == FileType::Symlink, Vec::new());
-        if is_link {
+        let xattrs = if is_link {
             content = at::readlinkat(&handle, name(path), Vec::new())?.into_bytes();
+            Xattrs::read(&Inode::link(handle.as_fd(), name(path)))?
         } else {
             let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
             let irregular = || io::Error::other("is neither a file nor a link");
@@ -206,17 +228,21 @@ impl Tree {
             let file = fs::File::from(at::openat(&handle, name(path), flags, Mode::empty())?);
             stat = at::fstat(&file)?;
             (kind(&stat) == FileType::RegularFile).then_some(()).ok_or_else(irregular)?;
-            if file.take(MAX_BYTES + 1).read_to_end(&mut content)? as u64 > MAX_BYTES {
-                return Err(io::Error::other("is larger than 1 MiB"));
+            if file.metadata()?.len() > limit
+                || (&file).take(limit + 1).read_to_end(&mut content)? as u64 > limit
+            {
+                return Err(io::Error::other(format!("is larger than {} MiB", limit >> 20)));
             }
-        }
+            Xattrs::read(&Inode::Open(file.as_fd()))?
+        };
         #[allow(clippy::unnecessary_cast, reason = "the types differ between platforms")]
         let modified = (stat.st_mtime as i64, stat.st_mtime_nsec as i64);
         Ok(Some(File {
-            attributes: self.attributes(&stat),
+            attributes: self.attributes(&stat, &xattrs),
             is_link,
             modified,
             content: Some(Secret::from(content)),
+            xattrs: Some(xattrs),
         }))
     }
 
@@ -251,13 +277,15 @@ impl Tree {
         if file.is_link {
             at::symlinkat(OsStr::from_bytes(file.bytes()), parent, name)?;
             at::chownat(parent, name, user, group, AtFlags::SYMLINK_NOFOLLOW)?;
+            file.xattrs.iter().try_for_each(|it| it.write(&Inode::link(parent.as_fd(), name.as_ref())))?;
             return Ok(at::utimensat(parent, name, &times, AtFlags::SYMLINK_NOFOLLOW)?);
         }
         let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
-        let mut new = fs::File::from(at::openat(parent, name, flags, Mode::RUSR)?);
+        let mut new = fs::File::from(at::openat(parent, name, flags, Mode::RUSR | Mode::WUSR)?);
         new.write_all(file.bytes())?;
         at::fchown(&new, user, group)?;
-        at::fchmod(&new, Mode::from_raw_mode(file.attributes.mode))?;
+        file.xattrs.iter().try_for_each(|it| it.write(&Inode::Open(new.as_fd())))?;
+        xattrs::set_permissions(new.as_fd(), &file.attributes, file.xattrs.as_ref())?;
         at::futimens(&new, &times)?;
         new.sync_all()
     }
