@@ -21,20 +21,32 @@ fn with_archive(archive: &Path, check: impl Fn(&Cluster, &Path)) {
 }
 
 fn with_folder(directory: tempfile::TempDir, check: impl Fn(&Cluster, &Path)) {
+    with_nodes(&directory, "node", 3, check);
+}
+
+fn with_nodes(
+    directory: &tempfile::TempDir,
+    prefix: &'static str,
+    count: usize,
+    check: impl Fn(&Cluster, &Path),
+) {
     let expected = directory.path().join("expected");
     for state in [directory.path().to_owned(), directory.path().join("crashed")] {
         // they are on the nodes that have been DC
-        let folders =
-            (1..=3).filter_map(|number| fs::read_dir(state.join(format!("node{number}/pengine"))).ok());
+        let folders = (1..=count)
+            .filter_map(|number| fs::read_dir(state.join(format!("{prefix}{number}/pengine"))).ok());
         let files = folders.flatten().map(|file| file.unwrap().path());
         let plans = Vec::from_iter(files.filter(|it| it.extension().is_some_and(|it| it == "bz2")));
         assert!(!plans.is_empty());
-        let cluster = Cluster::start(&state);
+        let cluster = Cluster::start_nodes(&state, prefix, count);
         let saved = fs::read_to_string(expected.join("cib-live.xml")).unwrap();
         assert_eq!(configuration(&cluster.run("cibadmin --query")), configuration(&saved));
         for plan in plans {
             let plan = plan.strip_prefix(&state).unwrap().display();
-            assert!(cluster.run(&format!("crm_simulate -x {plan}")).contains("node1"), "{plan}");
+            assert!(
+                cluster.run(&format!("crm_simulate -x {plan}")).contains(&format!("{prefix}1")),
+                "{plan}"
+            );
         }
         check(&cluster, &expected);
     }
@@ -143,7 +155,7 @@ fn json(text: &str) -> Vec<Value> {
     serde_json::from_str(text).unwrap()
 }
 
-fn check_history_events_maintenance_and_recordings(cluster: &Cluster, expected: &Path) {
+fn check_history_events_and_maintenance(cluster: &Cluster, expected: &Path) {
     let saved = |name: &str| json(&fs::read_to_string(expected.join(name)).unwrap());
     assert_eq!(json(&cluster.run("history --json -n 500")), saved("history.json"));
 
@@ -158,7 +170,10 @@ fn check_history_events_maintenance_and_recordings(cluster: &Cluster, expected: 
             .collect()
     };
     assert_eq!(sessions(json(&cluster.run("maintenance list --json"))), sessions(saved("maintenance.json")));
+}
 
+fn check_history_events_maintenance_and_recordings(cluster: &Cluster, expected: &Path) {
+    check_history_events_and_maintenance(cluster, expected);
     assert!(cluster.run("replay node1/recordings/000001.jsonl.gz --inputs").contains("east-ticket"));
 
     assert!(cluster.run("pcs node attribute node2").contains("rack"));
@@ -217,7 +232,7 @@ test_data::needs_shared!(
             let services = json(&cluster.run("service list --json"));
             let shop = services.iter().find(|it| it["name"] == "Shop").unwrap();
             assert_eq!(shop["check"], "http://localhost:8080/health?full=1");
-            check_cluster_events(cluster, expected);
+            check_cluster_events(cluster, expected, "node1");
             check_incidents_a_roll_and_accepted_findings(cluster, expected);
         });
     }
@@ -231,8 +246,104 @@ test_data::needs_shared!(
     }
 );
 
-/// No event is lost, and the new daemon knows how the previous one ended.
-fn check_cluster_events(cluster: &Cluster, expected: &Path) {
+test_data::needs_shared!(
+    "needs ../shared: saved state of release 0.6.0",
+    #[test]
+    #[allow(unused_attributes, reason = "without ../shared, it is ignored for that reason")]
+    #[ignore = "needs root and --include-ignored"]
+    fn release_0_6_0_opens_with_a_database_service_files_and_receivers() {
+        if std::env::var_os(ISOLATED).is_none() {
+            return run_isolated("release_0_6_0_opens_with_a_database_service_files_and_receivers");
+        }
+        let sample = shared_sample("9c36ad40");
+        check_receivers(sample.path());
+        // the DC records that it now runs without Corosync
+        for (file, before) in
+            [("cib-live.xml", "infrastructure\" value=\""), ("pcs-config.txt", "infrastructure: ")]
+        {
+            let path = sample.path().join("expected").join(file);
+            let text = fs::read_to_string(&path).unwrap();
+            fs::write(path, text.replace(&format!("{before}corosync"), &format!("{before}embedded")))
+                .unwrap();
+        }
+        with_nodes(&sample, "n", 2, check_the_packaged_cluster);
+    }
+);
+
+/// Is set for the test program that [`run_isolated`] starts.
+const ISOLATED: &str = "SAVED_STATE_ISOLATED";
+
+/// Runs a test again in new namespaces, because its sample names real units, addresses and data directories.
+fn run_isolated(test: &str) {
+    let script = r#"set -e
+        for directory in /run /var/lib /etc/systemd; do [ ! -d $directory ] || mount -t tmpfs none $directory; done
+        ip link set lo up
+        "$@""#;
+    let output = Command::new("unshare")
+        .args([
+            "--mount",
+            "--net",
+            "--uts",
+            "--ipc",
+            "--pid",
+            "--kill-child",
+            "--mount-proc",
+            "sh",
+            "-c",
+            script,
+            "sh",
+        ])
+        .arg(std::env::current_exe().unwrap())
+        .args([test, "--exact", "--include-ignored"])
+        .env(ISOLATED, "1")
+        .output()
+        .unwrap();
+    let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(output.status.success() && said.contains("1 passed"), "{said}");
+}
+
+fn check_receivers(sample: &Path) {
+    let receivers = host::notify::Receivers::load(&host::Places::below(&sample.join("packaged/n2"))).unwrap();
+    let now = receivers.all().map(|(name, target)| [name.clone(), target.kind().to_owned(), target.shown()]);
+    let saved = json(&fs::read_to_string(sample.join("expected/notify-list.json")).unwrap());
+    let saved =
+        saved.iter().map(|it| ["name", "kind", "target"].map(|key| it[key].as_str().unwrap().to_owned()));
+    assert_eq!(Vec::from_iter(now), Vec::from_iter(saved));
+}
+
+/// Without systemd its units fail, so only the stored state is compared.
+fn check_the_packaged_cluster(cluster: &Cluster, expected: &Path) {
+    let saved = |name: &str| fs::read_to_string(expected.join(name)).unwrap();
+    let configuration = saved("pcs-config.txt");
+    // that last section comes from corosync.conf
+    let (configuration, _) = configuration.split_once("\nQuorum:").unwrap();
+    assert_eq!(lasting_lines(&cluster.run("pcs config")), lasting_lines(configuration));
+    assert_eq!(json(&cluster.run("history --all --json -n 500")), json(&saved("history-all.json")));
+    check_history_events_and_maintenance(cluster, expected);
+    check_cluster_events(cluster, expected, "n1");
+
+    let lost_host = |text: &str| {
+        let all = object(text);
+        let lost = all["incidents"].as_array().unwrap().iter().find(|it| it["kind"] == "lost-node").unwrap();
+        ["time_ms", "cause", "outages"].map(|key| lost[key].clone())
+    };
+    assert_eq!(lost_host(&cluster.run("incidents --all --json")), lost_host(&saved("incidents.json")));
+
+    let offline =
+        cluster.command("database status --json").env("CIB_file", expected.join("cib-live.xml")).output();
+    let database =
+        |text: &str| ["primary", "commits", "members", "address"].map(|key| json(text)[0][key].clone());
+    let offline = String::from_utf8(offline.unwrap().stdout).unwrap();
+    assert_eq!(database(&offline), database(&saved("offline-database-status.json")));
+
+    let has_paths = || cluster.run("cibadmin --query").contains("/opt/shop/settings");
+    assert!(has_paths());
+    cluster.run("undo -y 11");
+    assert!(!has_paths());
+}
+
+/// No event is lost, and the new daemon on this first node knows how the previous one ended.
+fn check_cluster_events(cluster: &Cluster, expected: &Path, node: &str) {
     let events = |text: &str| object(text)["events"].as_array().unwrap().clone();
     let now = events(&Client::connect(cluster.socket(1)).unwrap().get_text("/events/cluster", &[]).unwrap());
     for event in events(&fs::read_to_string(expected.join("api-events-cluster.json")).unwrap()) {
@@ -240,7 +351,7 @@ fn check_cluster_events(cluster: &Cluster, expected: &Path) {
     }
     let started = now
         .iter()
-        .rfind(|it| it["node"] == "node1" && it["kind"] == "daemon" && it["fields"]["what"] == "started");
+        .rfind(|it| it["node"] == node && it["kind"] == "daemon" && it["fields"]["what"] == "started");
     let has_crashed = cluster.socket(1).starts_with(expected.with_file_name("crashed"));
     assert_eq!(started.unwrap()["fields"]["previous"], if has_crashed { "abrupt" } else { "left" });
 }

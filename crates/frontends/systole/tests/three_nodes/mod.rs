@@ -11,20 +11,28 @@ pub const PROGRAM: &str = env!("CARGO_BIN_EXE_systole");
 
 pub struct Cluster {
     directory: PathBuf,
-    daemons: [Option<Child>; 3],
+    /// The names of the nodes, without their numbers.
+    prefix: &'static str,
+    daemons: Vec<Option<Child>>,
 }
 
 impl Cluster {
     /// Starts node1 to node3 on the bus in `directory`, and waits until they have joined.
     pub fn start(directory: &Path) -> Cluster {
-        let mut cluster = Cluster { directory: directory.to_owned(), daemons: [None, None, None] };
-        (1..=3).for_each(|number| cluster.start_node(number));
-        (1..=3).for_each(|number| cluster.wait_for_members(number, 3));
+        Cluster::start_nodes(directory, "node", 3)
+    }
+
+    /// The same for another set of nodes, such as n1 and n2.
+    pub fn start_nodes(directory: &Path, prefix: &'static str, count: usize) -> Cluster {
+        let daemons = (0..count).map(|_| None).collect();
+        let mut cluster = Cluster { directory: directory.to_owned(), prefix, daemons };
+        (1..=count).for_each(|number| cluster.start_node(number));
+        (1..=count).for_each(|number| cluster.wait_for_members(number, count));
         cluster
     }
 
     pub fn start_node(&mut self, number: usize) {
-        let node = format!("node{number}");
+        let node = format!("{}{number}", self.prefix);
         let mut command = daemons::command(PROGRAM, &self.directory, &node, &node, &format!("{node}.log"));
         self.daemons[number - 1] = Some(command.spawn().unwrap());
     }
@@ -56,7 +64,7 @@ impl Cluster {
     }
 
     pub fn socket(&self, number: usize) -> PathBuf {
-        self.directory.join(format!("node{number}/api.sock"))
+        self.directory.join(format!("{}{number}/api.sock", self.prefix))
     }
 
     /// `systole` with these arguments, on node1.
@@ -81,7 +89,7 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        (1..=3).for_each(|number| self.kill_node(number));
+        (1..=self.daemons.len()).for_each(|number| self.kill_node(number));
     }
 }
 
