@@ -79,6 +79,7 @@ mod tests {
         let mut mask = Mask::default();
         mask.add_private(flagged(metadata, "private"));
         let cib = r#"<cib><configuration><nvpair name="Pin_1" value="4711"/><nvpair name="passwd" value="hunter2"/>
+            <nvpair name="maintenance-reason" value="was hunter2, now pw=4711x"/>
             <nvpair name="ip" value="192.0.2.1"/></configuration></cib>"#;
         let shown = masked(&Document::parse(cib).unwrap(), &mut mask).document.to_string();
         assert!(

@@ -3,6 +3,7 @@
 
 use cib::iso8601::Clock;
 use cib::maintenance::{NAME, REASON, cover_id, end_sessions, is_cover, is_inactive, ordinary_id, tag};
+use cib::mask::Mask;
 use xml::{Element, NodeId};
 
 use crate::configuration::{RESOURCE_TAGS, check_id};
@@ -153,11 +154,18 @@ fn switched_on(configuration: &Configuration, owner: NodeId) -> Vec<NodeId> {
     sets.filter(|set| configuration.pairs(*set).iter().any(is_on)).collect()
 }
 
-/// All that is in maintenance now.
+/// All that is in maintenance now. Secrets in the reasons are masked.
 pub fn all(configuration: &Configuration, now: Clock) -> Vec<Rest> {
     let nodes =
         configuration.section("nodes").map(|section| configuration.children(section)).unwrap_or_default();
-    nodes.into_iter().chain(configuration.resources()).filter_map(|it| of(configuration, it, now)).collect()
+    let owners = nodes.into_iter().chain(configuration.resources());
+    let mut all = Vec::from_iter(owners.filter_map(|it| of(configuration, it, now)));
+    if all.iter().any(|it| it.reason.is_some()) {
+        let mut mask = Mask::default();
+        mask.learn(&configuration.document);
+        all.iter_mut().filter_map(|it| it.reason.as_mut()).for_each(|reason| *reason = mask.text(reason));
+    }
+    all
 }
 
 /// The maintenance that is set on this node or resource and applies now.

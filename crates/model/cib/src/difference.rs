@@ -67,11 +67,14 @@ pub fn differences(before: &Document, after: &Document) -> Vec<Difference> {
     let mut mask = Mask::default();
     mask.add_recorded_private(before);
     let mut found = stored_differences(before, after);
-    found.iter_mut().for_each(|it| it.hide_values(|name| mask.is_secret(name)));
+    if found.iter().any(Difference::is_prose) {
+        [before, after].into_iter().for_each(|document| mask.learn(document));
+    }
+    found.iter_mut().for_each(|it| it.mask(&mask));
     found
 }
 
-/// The differences as the history stores them. Private parameters are hidden only when it is read.
+/// The differences as the history stores them. Private parameters and secrets within a value are hidden only when it is read.
 pub fn stored_differences(before: &Document, after: &Document) -> Vec<Difference> {
     let (old, new) = (objects(before, after), objects(after, before));
     let only_in = |these: &Objects, others: &Objects, what: What| -> Vec<Difference> {
@@ -203,6 +206,32 @@ impl Difference {
             for value in before.iter_mut().chain(after) {
                 *value = if is_secret(name) { SECRET.to_owned() } else { mask_urls(value).into_owned() };
             }
+        }
+    }
+
+    /// Whether its values are free text for people, which may quote any secret.
+    pub fn is_prose(&self) -> bool {
+        self.setting().is_some_and(|name| [crate::maintenance::REASON, "description"].contains(&name))
+    }
+
+    /// The values of a setting, before and after.
+    pub fn values_mut(&mut self) -> Vec<&mut String> {
+        match &mut self.what {
+            What::Setting { before, after, .. } => before.iter_mut().chain(after).collect(),
+            What::Added | What::Removed => Vec::new(),
+        }
+    }
+
+    /// Prepares it for being shown: hides the values of a secret setting, and the secrets within those of any other.
+    pub fn mask(&mut self, mask: &Mask) {
+        self.hide_values(|name| mask.is_secret(name));
+        // programs read these values, such as the state of a roll
+        if self.kind == "crm_config" && self.setting().is_some_and(|name| name.starts_with("systole-")) {
+            return;
+        }
+        let is_prose = self.is_prose();
+        for value in self.values_mut() {
+            *value = if is_prose { mask.text(value) } else { mask.named_values(value) };
         }
     }
 

@@ -95,7 +95,11 @@ impl Mask {
     /// A parameter's value as it may be shown.
     pub fn value<'v>(&self, name: &str, value: &'v str) -> Cow<'v, str> {
         let is_secret = !["", STASHED].contains(&value) && self.hides(name, value);
-        if is_secret { Cow::Borrowed(MASKED) } else { mask_urls(value) }
+        match name {
+            _ if is_secret => Cow::Borrowed(MASKED),
+            crate::maintenance::REASON => Cow::Owned(self.text(value)),
+            _ => mask_urls(value),
+        }
     }
 
     /// Adds a secret that later texts may quote.
@@ -204,7 +208,12 @@ impl Mask {
 
     /// Like [`Mask::known_values`], and masks any value that follows a secret name.
     pub fn text(&self, text: &str) -> String {
-        self.known_values(text).split_inclusive('\n').map(|line| self.line(line)).collect()
+        self.named_values(&self.known_values(text))
+    }
+
+    /// Masks any value that follows a secret name.
+    pub fn named_values(&self, text: &str) -> String {
+        text.split_inclusive('\n').map(|line| self.line(line)).collect()
     }
 }
 

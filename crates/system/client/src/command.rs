@@ -14,6 +14,9 @@ const SECRET: &str = "(secret)";
 const VALUES: [&str; 7] =
     ["-v", "-U", "--parameter-value", "--attr-value", "--attribute-value", "--update", "--value"];
 
+/// The beginnings of arguments with free text.
+const PROSE: [&str; 2] = ["--reason=", "description="];
+
 /// The command line, encoded for a header, without what sounds secret.
 pub(crate) fn line() -> Option<String> {
     let mut words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
@@ -50,7 +53,8 @@ fn told(program: String, words: &[String]) -> String {
             }
             _ => {
                 let word = api::mask_urls(word);
-                without_secret(&word).unwrap_or_else(|| shell_word(&word))
+                let is_prose = before == "--reason" || PROSE.iter().any(|it| word.starts_with(it));
+                without_secret(&word, is_prose).unwrap_or_else(|| shell_word(&word))
             }
         };
         line.push(' ');
@@ -74,10 +78,10 @@ fn value_of(word: &str) -> Option<&str> {
     word.get(..word.len() - value.len())
 }
 
-/// A word up to the secret in it: `NAME=VALUE`, also behind an option or other words, or XML.
-fn without_secret(word: &str) -> Option<String> {
+/// A word up to the secret in it: `NAME=VALUE`, also behind an option or other words, or XML, which prose is not.
+fn without_secret(word: &str, is_prose: bool) -> Option<String> {
     let is_name = |c: char| c.is_alphanumeric() || c == '_' || c == '-';
-    if word.contains('<') {
+    if word.contains('<') && !is_prose {
         let secret = word.split(|c| !is_name(c)).any(sounds_secret);
         return secret.then(|| "(XML with a secret)".to_owned());
     }
@@ -104,7 +108,7 @@ mod tests {
 
     #[test]
     fn no_secret_is_told() {
-        let cases: [(&[&str], &str); 12] = [
+        let cases: [(&[&str], &str); 13] = [
             (
                 &["crm", "resource", "secret", "f", "set", "pin", "x"],
                 "crm resource secret f set pin (secret)",
@@ -126,6 +130,7 @@ mod tests {
                 "crm_resource --parameter-value=(secret) --set-parameter=api_key",
             ),
             (&["crm_resource", "-vx", "-p", "passwd"], "crm_resource -v(secret) -p passwd"),
+            (&["x", "--reason", "<b> passwd=x y"], "x --reason '<b> passwd=(secret)'"),
             (&["x", "--option=passwd=x"], "x --option=passwd=(secret)"),
             (
                 &["crm", "configure", "primitive f stonith:x params ip=1 passwd=x"],

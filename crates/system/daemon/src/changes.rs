@@ -72,7 +72,7 @@ pub fn remove_lost(changes: &mut Changes, cib: &str) -> Vec<String> {
     let Ok(cib) = xml::Document::parse(cib) else { return Vec::new() };
     let lost = changes.remove_newer_than(cib::Version::of(&cib));
     let warning = |it: &cluster::ConfigurationChange| {
-        let command = it.command.as_ref().unwrap_or(&it.program);
+        let command = cib::mask::Mask::default().text(it.command.as_ref().unwrap_or(&it.program));
         format!("change {} ({command}) is missing from this node's stored configuration", it.number)
     };
     lost.iter().rev().map(|it| warning(it)).collect()

@@ -96,7 +96,7 @@ pub fn resource(scene: &Scene, id: &str) -> Option<ResourcePage> {
     let (runs, utilization) = (runs(scene, |resource, _| is_own(resource)), pairs(element, "utilization"));
     let needs = needs(scene, element);
     Some(ResourcePage {
-        description: text(element, "description"),
+        description: scene.mask.text(&text(element, "description")),
         template: element.attr("template").map(str::to_owned),
         since: runs.iter().find(|it| it.operation == "start").and_then(|it| it.at),
         why: why(scene, id),

@@ -73,7 +73,7 @@ impl FromRequestParts<Locked> for Caller {
         let followers = peer.is_privileged().then(|| locked.followers.clone());
         let mut client = peer.on_behalf_of(header(USER_HEADER)).await.client(program.to_owned());
         let told = |name, most| header(name).map(plain).filter(|text| !text.is_empty() && text.len() <= most);
-        client.command = told(COMMAND_HEADER, MAX_COMMAND);
+        client.command = told(COMMAND_HEADER, MAX_COMMAND).map(|it| cib::mask::Mask::default().text(&it));
         client.invocation = told(INVOCATION_HEADER, MAX_PROGRAM);
         // others could blame somebody
         client.login = told(LOGIN_HEADER, MAX_PROGRAM).filter(|_| !client.restricted);

@@ -1,6 +1,7 @@
 //! Masks the history when it is read: only then are the agents' private parameters known. Patches keep their values,
 //! because undo needs them.
 
+use cib::difference::Difference;
 use cib::mask::Mask;
 use cluster::{CibQuery, ConfigurationChange, Reply, Request};
 use xml::Document;
@@ -12,6 +13,9 @@ use crate::agent_runs::metadata::private_names;
 /// The elements that name an agent or its private parameters.
 const AGENTS: &str = "/cib | //primitive | //template | //lrm_rsc_op[@op-secure-params]";
 
+/// A command with one of these words may have free text.
+const PROSE: [&str; 2] = ["reason", "description"];
+
 /// Masks the commands and differences of these changes.
 pub(super) async fn mask_history(
     caller: &Caller,
@@ -19,8 +23,14 @@ pub(super) async fn mask_history(
 ) -> Result<(), Failure> {
     let mask = mask_for(caller, changes).await?;
     for change in changes {
-        change.differences.iter_mut().for_each(|it| it.hide_values(|name| mask.is_secret(name)));
+        change.differences.iter_mut().for_each(|it| it.mask(&mask));
         change.command = change.command.as_ref().map(|command| masked_command(command, change, &mask));
+        // free text may quote a secret of any resource
+        let command = change.command.iter_mut().filter(|it| PROSE.iter().any(|word| it.contains(word)));
+        let prose = change.differences.iter_mut().filter(|it| it.is_prose()).flat_map(Difference::values_mut);
+        for text in Vec::from_iter(command.chain(prose)) {
+            *text = caller.context.masker.text(text).await;
+        }
     }
     Ok(())
 }
@@ -56,7 +66,7 @@ fn masked_command(command: &str, change: &ConfigurationChange, mask: &Mask) -> S
         }
     }
     patches.iter().for_each(|patch| mask.allow_document(patch));
-    if mask.mentions_private(command) { mask.text(command) } else { mask.known_values(command) }
+    mask.text(command)
 }
 
 fn patches(change: &ConfigurationChange, is_wanted: impl Fn(&str) -> bool) -> Vec<Document> {

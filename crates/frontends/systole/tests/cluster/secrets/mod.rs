@@ -2,6 +2,7 @@
 
 mod commands;
 mod evidence;
+mod prose;
 mod reports;
 mod reserved;
 mod routes;
