@@ -132,3 +132,25 @@ pgbackrest_restore() {
     runuser -u postgres -- pgbackrest --stanza=main --pg1-path="$PWD/restored" --type=name --target=good --target-action=promote restore
     echo 'max_wal_senders = 20' >>restored/postgresql.auto.conf
 }
+
+# switch_wal COUNT: completes so many segments.
+switch_wal() {
+    for _ in $(seq "$1"); do own_sql "SELECT pg_logical_emit_message(true, 'filler', 'x')" 'SELECT pg_switch_wal()'; done
+}
+
+# With a wal_keep_size of 64 MB, a checkpoint then deals with all earlier WAL.
+age_wal() { switch_wal 6 && own_sql CHECKPOINT && switch_wal 1; }
+
+# is_archived DIRECTORY: this host's archiver has nothing left to do, and the archive lacks no segment between its first and the server's last.
+is_archived() {
+    local numbers last
+    silent own_sql "SELECT name FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'"
+    last=$(own_sql "SELECT floor((pg_current_wal_lsn() - '0/1') / 16777216) - 1")
+    numbers=$(find "$1" -name '????????????????????????' -printf '%f\n' | cut -c 17- | sort -u)
+    echo "$numbers"
+    test $((16#${numbers##*$'\n'})) -ge "$last"
+    test $((16#${numbers##*$'\n'} - 16#${numbers%%$'\n'*} + 1)) = "$(wc -l <<<"$numbers")"
+}
+
+# subscribe NAME SYNCHRONOUS_COMMIT: a subscription that does not connect to its publisher.
+subscribe() { own_sql "CREATE SUBSCRIPTION $1 CONNECTION 'dbname=none' PUBLICATION p WITH (connect = false, synchronous_commit = $2)"; }

@@ -8,6 +8,7 @@ use client::Client;
 use host::notify::incidents::{Condition, Nodes, Observed, Trouble};
 use host::notify::{Observer, Quality, View};
 use view::findings::{self, Problem};
+use view::health::database::Database;
 use view::health::{Health, Service, State};
 use view::why::{Cause, Manager, NodeTrouble, Readiness};
 
@@ -106,7 +107,9 @@ impl Observer for Local {
         for service in health.services.iter().filter(|it| !it.top.ends_with("-gateway-clone")) {
             tops.entry(&service.top).or_default().push(service);
         }
-        let services = tops.iter().map(|(top, members)| scene.service(top, members, &nodes)).collect();
+        let services = tops.iter().map(|(top, members)| scene.service(top, members, &nodes));
+        let databases = health.services.iter().filter_map(|it| it.database.as_ref());
+        let services = services.chain(databases.map(archiving)).collect();
         Some(View { services, nodes })
     }
 }
@@ -120,6 +123,15 @@ struct Scene<'a> {
 
 fn plain(text: &str) -> String {
     crate::plain(text).into_owned()
+}
+
+fn archiving(database: &Database) -> Observed {
+    let trouble = database.stuck_archivers().first().map(|cause| Trouble {
+        key: "archiver".to_owned(),
+        text: plain(&cause.sentence()),
+        advice: plain(&cause.advice(Manager::Systole)),
+    });
+    Observed::task(&database.id, "wal-archiving", trouble, database.commits().is_some())
 }
 
 impl Scene<'_> {

@@ -5,9 +5,11 @@
 mod database;
 pub mod jobs;
 mod report;
+mod risks;
 
 pub use database::{Database, Layout, Member};
 pub use report::{Commits, Problem, Report, State};
+pub use risks::{StuckArchiver, Subscription, Subscriptions};
 
 /// The agent's provider and type, in the class `ocf`.
 pub const PROVIDER: &str = "systole";

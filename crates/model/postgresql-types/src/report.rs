@@ -3,11 +3,14 @@
 //! ```text
 //! streaming votes lag=64
 //! waiting votes problem=no-majority: 1 more of node1, node3 must answer
+//! primary votes commits=replicated archiver=failing,00000002.history subscriptions=1,shop/orders
 //! ```
 //!
-//! A reader skips the words that it does not know.
+//! A reader skips the words that it does not know, but takes an unknown problem for a failed repair. So a new kind of fact gets a word.
 
 use std::fmt;
+
+use crate::{StuckArchiver, Subscriptions};
 
 /// The longest text of a problem, in characters.
 const MAX_TEXT: usize = 400;
@@ -94,6 +97,9 @@ pub struct Report {
     pub lag: u64,
     /// Of a copy, in percent.
     pub progress: Option<u8>,
+    pub archiver: Option<StuckArchiver>,
+    /// Only the primary reports them.
+    pub subscriptions: Subscriptions,
     pub problem: Option<(Problem, String)>,
 }
 
@@ -139,7 +145,17 @@ impl Problem {
 impl Report {
     pub fn new(state: State) -> Report {
         let votes = matches!(state, State::Waiting | State::CatchingUp | State::Streaming | State::Primary);
-        Report { state, votes, stands_alone: false, commits: None, lag: 0, progress: None, problem: None }
+        Report {
+            state,
+            votes,
+            stands_alone: false,
+            commits: None,
+            lag: 0,
+            progress: None,
+            archiver: None,
+            subscriptions: Subscriptions::default(),
+            problem: None,
+        }
     }
 
     pub fn with_problem(self, problem: Problem, text: impl fmt::Display) -> Report {
@@ -166,6 +182,8 @@ impl Report {
                 ("commits", name) => report.commits = Commits::parse(name),
                 ("lag", number) => report.lag = number.parse().unwrap_or(0),
                 ("progress", number) => report.progress = number.parse().ok(),
+                ("archiver", value) => report.archiver = StuckArchiver::parse(value),
+                ("subscriptions", value) => report.subscriptions = Subscriptions::parse(value),
                 ("problem", name) => {
                     report = report.with_problem(Problem::parse(name).unwrap_or(Problem::RepairFailed), text)
                 }
@@ -185,6 +203,8 @@ impl fmt::Display for Report {
             self.commits.map(|it| format!("commits={}", it.name())),
             (self.lag > 0).then(|| format!("lag={}", self.lag)),
             self.progress.map(|it| format!("progress={it}")),
+            self.archiver.as_ref().map(|it| format!("archiver={}", it.word())),
+            self.subscriptions.word().map(|it| format!("subscriptions={it}")),
             self.problem.as_ref().map(|(problem, text)| format!("problem={}: {text}", problem.name())),
         ];
         f.write_str(&Vec::from_iter(words.into_iter().flatten()).join(" "))
@@ -203,6 +223,17 @@ mod tests {
                     stands_alone: number % 2 == 0,
                     commits: Commits::ALL.get(number % 4).copied(),
                     progress: (number % 3 == 0).then_some(40),
+                    archiver: (number % 3 != 1).then(|| StuckArchiver {
+                        file: "00000002.history".to_owned(),
+                        has_failed: number % 2 == 0,
+                        is_always: number % 4 < 2,
+                    }),
+                    subscriptions: Subscriptions::of(Vec::from_iter((0..2 * number).map(|it| {
+                        crate::Subscription {
+                            database: format!("db{it}"),
+                            name: "\"a b: 1%,ü/=\n\"".to_owned(),
+                        }
+                    }))),
                     ..Report::new(*state)
                         .with_lag(1 << (18 + number))
                         .with_problem(*problem, "für: a=b\n\u{1b} c ")
@@ -214,6 +245,22 @@ mod tests {
                 assert!(cuts.into_iter().all(|it| it.state == *state));
             }
         }
+    }
+
+    #[test]
+    fn the_risks_are_single_words_that_release_0_6_0_skips() {
+        let file = "odd: name".to_owned();
+        let subscription =
+            crate::Subscription { database: "a: b".to_owned(), name: "c problem=x".to_owned() };
+        let report = Report {
+            archiver: Some(StuckArchiver { file, has_failed: true, is_always: false }),
+            subscriptions: Subscriptions::of(vec![subscription]),
+            ..Report::new(State::Primary)
+        };
+        assert_eq!(
+            report.to_string(),
+            "primary votes archiver=failing,odd%3A%20name subscriptions=1,a%3A%20b/c%20problem%3Dx"
+        );
     }
 
     #[test]

@@ -6,6 +6,7 @@
 
 mod actions;
 mod archive;
+mod archiver;
 mod cluster;
 mod data;
 mod histories;
@@ -21,6 +22,7 @@ mod server;
 mod settings;
 mod setup;
 mod slow_logins;
+mod subscriptions;
 mod unit;
 mod vote;
 

@@ -220,8 +220,7 @@ fn become_primary(instance: &Instance, own: &mut Server, timeline: u32, deadline
     let parent = own.answer()?.history.timeline;
     own.drop_marks_that(|it| matches!(it, Mark::Leads(led) if led > parent))?;
     own.set_mark(Mark::Leads(timeline))?;
-    let archives = archive::prepare(instance, &mut own.session)?;
-    if archives {
+    if archive::needs_agent(&mut own.session)? {
         own.set_mark(Mark::Backlog)?;
     }
     instance.fill_histories(parent, timeline)?;
@@ -232,9 +231,5 @@ fn become_primary(instance: &Instance, own: &mut Server, timeline: u32, deadline
     if reached != Some(timeline) {
         return Err(io::Error::other(format!("the server has not begun timeline {timeline}")));
     }
-    instance.restore_signal()?;
-    if archives && timeline > parent + 1 {
-        archive::withdraw(instance, |name| name.ends_with(".partial"))?;
-    }
-    Ok(())
+    instance.restore_signal()
 }

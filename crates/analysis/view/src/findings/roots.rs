@@ -263,6 +263,9 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
         Cause::Database { node, trouble: DatabaseTrouble::Fault, .. } => {
             (Subject::Node(node), Rank::Diagnosis)
         }
+        Cause::Database { trouble: DatabaseTrouble::Archiver | DatabaseTrouble::Subscription, .. } => {
+            return None;
+        }
         Cause::Database { node, .. } => (Subject::Node(node), Rank::Symptom),
         Cause::Unchecked { .. } | Cause::Probing { .. } => {
             (Subject::Issue(crate::health::hosts::UNCHECKED.to_owned()), Rank::Symptom)

@@ -5,7 +5,7 @@ use crate::checkup::Topic;
 use crate::health;
 use crate::health::client_links::{CARRIER, GATEWAY};
 use crate::status::monitor::FailCount;
-use crate::why::{Cause, ClusterWait, Complaint, Manager, NodeTrouble, Remedy, Risk};
+use crate::why::{Cause, ClusterWait, Complaint, DatabaseTrouble, Manager, NodeTrouble, Remedy, Risk};
 
 /// So many remedies that change a constraint are tried on a copy.
 const TRIALS: usize = 20;
@@ -96,6 +96,12 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
     let (number, why) = match (kind, it.cause.impact()) {
         _ if matches!(it.cause, Cause::Waiting { .. }) => (7, "it does not continue by itself"),
         _ if it.cause == Cause::FenceRace => (Topic::FenceRace.number(), Topic::FenceRace.why()),
+        _ if matches!(it.cause, Cause::Database { trouble: DatabaseTrouble::Archiver, .. }) => {
+            (68, "backups lack the newer commits, and the WAL fills the disk")
+        }
+        _ if matches!(it.cause, Cause::Database { trouble: DatabaseTrouble::Subscription, .. }) => {
+            (69, "it confirms rows before a standby has them, and the publisher does not send them again")
+        }
         (CARRIER | GATEWAY, _) => (55, "clients may not reach it there"),
         ("boot", _) => (53, "it runs twice after the next boot"),
         ("control" | "socket", _) => (43, "the cluster cannot reliably start, monitor or stop it"),

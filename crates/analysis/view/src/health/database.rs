@@ -7,7 +7,7 @@ use cib::rule::RuleInput;
 use cib::status::HistoryEntry;
 use cib::value::Role;
 use postgresql_rule::majority;
-use postgresql_types::{Commits, PROVIDER, Problem, REFUSED, Report, State as Stage, TYPE};
+use postgresql_types::{Commits, PROVIDER, Problem, REFUSED, Report, State as Stage, Subscriptions, TYPE};
 use scheduler::model::{Id, Model, NodeId, ResourceId};
 use scheduler::state::{definition, find_node};
 use serde_json::{Value, json};
@@ -313,6 +313,42 @@ impl Database {
         })
     }
 
+    /// The members that cannot archive their WAL, the primary first.
+    pub fn stuck_archivers(&self) -> Vec<Cause> {
+        let of_member = |member: &Member| {
+            let archiver = member.current()?.archiver.as_ref()?;
+            let node = &member.node;
+            let text = format!("{} on {node} cannot archive its WAL: {}", self.id, archiver.text());
+            Some(self.cause(node, DatabaseTrouble::Archiver, text, &archiver.remedy(node)))
+        };
+        self.primary().into_iter().chain(self.standbys()).filter_map(of_member).collect()
+    }
+
+    fn unsafe_subscriptions(&self) -> Vec<Cause> {
+        let Some((primary, report)) = self.primary().and_then(|it| Some((it, it.current()?))) else {
+            return Vec::new();
+        };
+        let cause = |what: String, fix: &str| {
+            let text = format!("a failover of {} can lose rows of {what}", self.id);
+            self.cause(&primary.node, DatabaseTrouble::Subscription, text, fix)
+        };
+        let Subscriptions { named, unnamed } = &report.subscriptions;
+        let others = (*unnamed > 0).then(|| {
+            let fix =
+                "set synchronous_commit = on for each that pg_subscription shows with another subsynccommit";
+            cause(format!("further subscriptions ({unnamed})"), fix)
+        });
+        let named = named
+            .iter()
+            .map(|it| cause(format!("the subscription {} in {}", it.name, it.database), &it.remedy()));
+        named.chain(others).collect()
+    }
+
+    /// What endangers its data although it works.
+    pub fn data_risks(&self) -> Vec<Cause> {
+        [self.stuck_archivers(), self.unsafe_subscriptions()].concat()
+    }
+
     /// A line for each member.
     pub fn lines(&self) -> impl Iterator<Item = String> {
         self.members.iter().map(|it| {
@@ -386,17 +422,16 @@ pub(super) fn against_failovers(run: &Run<'_>, subjects: &Subjects) -> BTreeMap<
     all
 }
 
-/// The repairs that are under way by themselves.
+/// The repairs that the agent is making, and what endangers the data.
 pub(super) fn risks(services: &[Service]) -> Vec<Finding> {
-    let of_database = |database: &Database| {
-        let is_repaired = |it: &&Member| it.current().is_some_and(|it| it.problem.is_none()) && !it.streams();
-        let causes = database.standbys().filter(is_repaired).filter_map(|it| database.unfit(&it.node));
-        Vec::from_iter(causes.map(|cause| Finding { cause, resources: vec![database.id.clone()] }))
-    };
-    services
-        .iter()
-        .filter(|it| it.is_up())
-        .filter_map(|it| it.database.as_ref())
-        .flat_map(of_database)
-        .collect()
+    let mut all = Vec::new();
+    for (service, database) in services.iter().filter_map(|it| Some((it, it.database.as_ref()?))) {
+        let is_repaired = |it: &&Member| {
+            service.is_up() && it.current().is_some_and(|it| it.problem.is_none()) && !it.streams()
+        };
+        let repairs = database.standbys().filter(is_repaired).filter_map(|it| database.unfit(&it.node));
+        let causes = repairs.chain(database.data_risks());
+        all.extend(causes.map(|cause| Finding { cause, resources: vec![database.id.clone()] }));
+    }
+    all
 }

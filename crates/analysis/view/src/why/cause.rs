@@ -246,6 +246,10 @@ pub enum DatabaseTrouble {
     Fault,
     /// It does not report.
     Unknown,
+    /// The server does not archive its WAL.
+    Archiver,
+    /// A failover can lose rows of a logical subscription.
+    Subscription,
 }
 
 /// A moment as people see it on this host's clock; programs get the seconds since the epoch.

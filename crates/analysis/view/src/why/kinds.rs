@@ -49,6 +49,10 @@ impl Cause {
     /// Something is broken, as opposed to configured that way or shut down.
     pub fn is_fault(&self) -> bool {
         match self {
+            // the service and its node work
+            Cause::Database {
+                trouble: DatabaseTrouble::Archiver | DatabaseTrouble::Subscription, ..
+            } => false,
             Cause::Fencing { .. }
             | Cause::NoPromotionScore { .. }
             | Cause::Host { .. }

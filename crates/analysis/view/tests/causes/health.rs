@@ -216,6 +216,29 @@ fn the_address_of_a_database_can_fail_over_only_with_it() {
 }
 
 #[test]
+fn a_stuck_archiver_and_unsafe_subscriptions_are_risks_of_a_working_database() {
+    let saved = include_str!("../../../../dev/test-data/reference/database-pair-port-blocked.xml");
+    let risks = |words: &str| {
+        let text = saved
+            .replace("commits=blocked", &format!("commits=replicated {words}"))
+            .replace("waiting votes stands-alone", "streaming votes stands-alone");
+        let (cib, _) = cib::Cib::from_document(&xml::Document::parse(&text).unwrap());
+        let health = view::health::assess(&cib, cib::iso8601::Zone::UTC.at(0).into(), &Facts::default());
+        assert!(health.services.iter().all(|it| it.state == State::Up) && health.failover_blocked.is_empty());
+        assert!(health.risks.iter().all(|it| !it.cause.is_fault()));
+        Vec::from_iter(health.risks.iter().map(|it| it.cause.sentence()))
+    };
+    assert!(risks("").is_empty());
+    let found = risks("archiver=stalled,00000002.history subscriptions=3,shop/orders");
+    let ends = [
+        "cannot archive its WAL: archiving makes no progress at 00000002.history",
+        "can lose rows of the subscription orders in shop",
+        "can lose rows of further subscriptions (2)",
+    ];
+    assert!(found.len() == 3 && found.iter().zip(ends).all(|(text, end)| text.ends_with(end)), "{found:?}");
+}
+
+#[test]
 fn a_resource_names_the_running_action_that_it_waits_for() {
     let case = |constraints: &str, readers: &[&str]| {
         let pending = vec![cluster_types::PendingOperation {

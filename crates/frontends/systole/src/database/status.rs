@@ -28,6 +28,7 @@ pub(super) fn show(format: &Format) -> Result<(), Problem> {
             (json["name"], json["state"]) = (json!(service.id), json!(service.state.name()));
             (json["address"], json["port"]) = (json!(address), json!(port));
             json["obstacles"] = json!(obstacles_as_json(&service.obstacles, Manager::Systole));
+            json["risks"] = json!(obstacles_as_json(&risks(database), Manager::Systole));
             json["failover"] = readiness_as_json(&service.failover, Manager::Systole);
             json
         };
@@ -79,5 +80,11 @@ fn text(health: &Health, service: &Service, database: &Database, address: Option
         service.obstacles.iter().filter(|it| !service.failover.obstacles().contains(it)).cloned(),
     );
     lines.extend((!others.is_empty()).then(|| format!("Problems:{}", list(&others))));
+    let risks = risks(database);
+    lines.extend((!risks.is_empty()).then(|| format!("Risks:{}", list(&risks))));
     lines.join("\n") + "\n"
+}
+
+fn risks(database: &Database) -> Vec<Obstacle> {
+    database.data_risks().into_iter().map(|cause| Obstacle { cause, through: Vec::new() }).collect()
 }

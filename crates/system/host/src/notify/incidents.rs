@@ -77,6 +77,25 @@ pub struct Observed {
     pub failure: Option<(i64, Trouble)>,
 }
 
+impl Observed {
+    /// A task of a service, such as `db/wal-archiving`, which can fail while the service is up. It has messages of its own, and no hosts.
+    /// `trouble` is the reason why it is down; without one, `is_known` says whether it is known to work.
+    pub fn task(service: &str, task: &str, trouble: Option<Trouble>, is_known: bool) -> Observed {
+        let condition = match trouble {
+            Some(_) => Condition::Down,
+            None if is_known => Condition::Up,
+            None => Condition::Planned,
+        };
+        let name = format!("{service}/{task}");
+        Observed { name, condition, is_fault: trouble.is_some(), trouble, ..Observed::default() }
+    }
+}
+
+/// Whether this is the name of an [`Observed::task`]. The id of a resource has no slash.
+pub(super) fn is_task(name: &str) -> bool {
+    name.contains('/')
+}
+
 /// What is known about the nodes.
 #[derive(Debug, Clone, Default)]
 pub struct Nodes {
@@ -223,7 +242,7 @@ impl Case<'_> {
         if let Some((at, trouble)) = failure {
             (self.pending.failed_at, self.pending.trouble) = (*at, Some(trouble.clone()));
             self.pending.interruptions += 1;
-        } else if goes_down && self.record.condition != Condition::Down {
+        } else if goes_down && self.record.condition != Condition::Down && !is_task(&seen.name) {
             self.pending.interruptions = self.pending.interruptions.max(1);
         }
         let is_away = self.has_moved() || seen.condition == Condition::Down;
@@ -285,7 +304,9 @@ impl Case<'_> {
     /// Planned work does not end the lack of a standby.
     fn is_well(&self) -> bool {
         self.seen.condition == Condition::Up
-            || self.seen.condition == Condition::Planned && self.seen.hosts.is_empty()
+            || self.seen.condition == Condition::Planned
+                && self.seen.hosts.is_empty()
+                && !is_task(&self.seen.name)
     }
 
     fn trouble(&self) -> Trouble {
@@ -328,6 +349,9 @@ impl Case<'_> {
     fn is_due(&self, slack: i64) -> bool {
         let Some(since) = self.pending.news_since else { return false };
         let (sent, condition) = (self.recent_messages(), self.seen.condition);
+        if is_task(&self.seen.name) && condition != Condition::Down {
+            return false;
+        }
         if self.is_well() && self.record.incident.is_some() {
             // the last message covers it, unless the service has come back, or has new trouble
             let is_new =
@@ -441,6 +465,7 @@ impl Case<'_> {
         self.record.past.extend(incident.keys.into_iter().take(1).map(|it| (it, now)));
         let (name, hosts) = (&self.seen.name, self.seen.hosts.join(", "));
         let state = match (hosts.is_empty(), self.seen.is_ready) {
+            _ if is_task(name) => "works again".to_owned(),
             (true, _) => "is stopped on purpose".to_owned(),
             (false, true) => format!("is up on {hosts}, and can fail over"),
             (false, false) => format!("is up on {hosts}"),
@@ -498,6 +523,24 @@ mod tests {
 
     fn events(steps: &str) -> String {
         Vec::from_iter(entries(steps).into_iter().map(|it| it.event)).join(" ")
+    }
+
+    #[test]
+    fn a_task_is_down_until_it_is_known_to_work() {
+        let summaries = |steps: &[(i64, &str)]| {
+            let (mut tracker, mut records, mut sent) = (Tracker::default(), BTreeMap::new(), Vec::new());
+            let states = steps.iter().flat_map(|(seconds, state)| (0..*seconds).map(|_| *state));
+            for (now, state) in (1000..).zip(states) {
+                let trouble = (state == "fails").then(Trouble::default);
+                let task = Observed::task("db", "backup", trouble, state == "works");
+                sent.extend(tracker.step(&mut records, &[task], &Nodes::default(), now));
+            }
+            Vec::from_iter(sent.into_iter().map(|it| it.summary))
+        };
+        assert!(summaries(&[(60, "works"), (3, "fails"), (60, "works"), (60, "unknown")]).is_empty());
+        let outage = [(60, "fails"), (900, "unknown"), (5, "works"), (60, "fails"), (60, "works")];
+        assert_eq!(summaries(&outage[..4]), ["db/backup is down"]);
+        assert_eq!(summaries(&outage), ["db/backup is down", "Resolved: db/backup works again"]);
     }
 
     #[test]

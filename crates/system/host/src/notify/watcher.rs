@@ -220,7 +220,7 @@ fn blind_view() -> View {
             .ledger
             .records
             .iter()
-            .filter(|it| !it.1.is_removed)
+            .filter(|(name, record)| !record.is_removed && !super::incidents::is_task(name))
             .map(|it| service(it.0))
             .collect(),
         ..View::default()

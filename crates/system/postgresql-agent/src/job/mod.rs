@@ -1,6 +1,7 @@
 //! The background process that does all that is slow, and publishes the report and the score. The monitor starts it. It ends with the
 //! next action, or when the monitors stop, as they do in maintenance.
 
+mod backlog;
 mod primary;
 mod repair;
 mod standby;
@@ -33,6 +34,18 @@ const ASK: Duration = seconds(2);
 
 const QUICK: Duration = Duration::from_millis(100);
 const SLOW: Duration = seconds(1);
+
+/// How often the archiver and the subscriptions are examined.
+const RISKS: Duration = seconds(2);
+
+/// Whether [`RISKS`] has passed since `last`, which then becomes the present time.
+fn is_time_for_risks(last: &mut Option<Instant>) -> bool {
+    let is_due = last.is_none_or(|it| it.elapsed() >= RISKS);
+    if is_due {
+        *last = Some(Instant::now());
+    }
+    is_due
+}
 
 /// What a pass has found.
 enum Pace {

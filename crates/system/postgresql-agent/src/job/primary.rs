@@ -1,14 +1,17 @@
 //! The job on the primary.
 
 use std::io;
-use std::thread::{self, JoinHandle};
+use std::thread;
 use std::time::{Duration, Instant};
 
 use postgresql_rule::{Duty, Leader, Mark, Mode, Partner, Rule};
-use postgresql_types::{Commits, PRIMARY_SCORE, Problem, Report, STANDBY_SCORE, State};
+use postgresql_types::{
+    Commits, PRIMARY_SCORE, Problem, Report, STANDBY_SCORE, State, StuckArchiver, Subscriptions,
+};
 
-use super::{ASK, Pace};
-use crate::archive;
+use super::backlog::{Backlog, Situation};
+use super::{ASK, Pace, is_time_for_risks};
+use crate::archiver::Archiver;
 use crate::cluster::Shown;
 use crate::data::LOW_SPACE;
 use crate::instance::Instance;
@@ -16,6 +19,7 @@ use crate::notes::{Durable, Volatile};
 use crate::process::seconds;
 use crate::query::{Access, Follower, Server, Status};
 use crate::settings::SYNCHRONOUS;
+use crate::{archive, subscriptions};
 
 /// A standby gets this long to connect, before commits count as blocked or a pair goes on without it.
 const GRACE: Duration = seconds(3);
@@ -30,16 +34,9 @@ pub struct Primary {
     /// Since when too few standbys stream.
     short_since: Option<Instant>,
     backlog: Backlog,
-}
-
-#[derive(Default)]
-enum Backlog {
-    #[default]
-    Untried,
-    /// Gives the files that the archive has refused. With the flag, that is final.
-    Offering(JoinHandle<Vec<String>>, bool),
-    /// They are offered again when the archiver has taken more than so many files, which shows that the archive works.
-    Refused(Vec<String>, String),
+    risks_examined: Option<Instant>,
+    stuck_archiver: Option<StuckArchiver>,
+    subscriptions: Subscriptions,
 }
 
 impl Primary {
@@ -94,20 +91,14 @@ impl Primary {
             _ if self.short_since.is_some_and(|it| it.elapsed() > GRACE) => Commits::Blocked,
             _ => Commits::Replicated,
         };
-        publish(
-            instance,
-            Report {
-                commits: Some(commits),
-                stands_alone: status.marks.has(Mark::Alone),
-                ..Report::new(State::Primary)
-            },
-        );
+        let is_writable = self.short_since.is_none() || commits == Commits::OneCopy;
+        let examined = is_time_for_risks(&mut self.risks_examined)
+            .then(|| self.examine_risks(instance, own, status, timeline, is_writable));
+        // the report and the score are published also after an error in that
+        publish(instance, self.report(status, commits));
+        examined.transpose()?;
         if !status.marks.has(Mark::Backlog) {
             archive::note_progress(instance, &mut own.session)?;
-        } else if archive::is_working(instance, timeline)
-            && (self.short_since.is_none() || commits == Commits::OneCopy)
-        {
-            self.archive_backlog(instance, own, timeline)?;
         }
         let has_heir = matches!(partner, Partner::Streaming { is_heir: true, .. });
         let is_steady = if members.len() == 2 {
@@ -178,28 +169,32 @@ impl Primary {
         }
     }
 
-    fn archive_backlog(&mut self, instance: &Instance, own: &mut Server, timeline: u32) -> io::Result<()> {
-        let [command, count] = own
-            .session
-            .row("SELECT current_setting('archive_command'), archived_count FROM pg_stat_archiver")?;
-        let offer = |files, is_final| {
-            let instance = instance.clone();
-            Backlog::Offering(thread::spawn(move || archive::offer(&instance, &command, files)), is_final)
-        };
-        self.backlog = match std::mem::take(&mut self.backlog) {
-            Backlog::Untried => offer(archive::unarchived(instance, timeline)?, false),
-            Backlog::Refused(files, before) if before != count => offer(files, true),
-            Backlog::Offering(thread, is_final) if thread.is_finished() => {
-                let refused =
-                    thread.join().map_err(|_| io::Error::other("the archiving thread has failed"))?;
-                if refused.is_empty() || is_final {
-                    return own.drop_marks(&[Mark::Backlog]);
-                }
-                Backlog::Refused(refused, count)
-            }
-            unchanged => unchanged,
-        };
+    fn examine_risks(
+        &mut self,
+        instance: &Instance,
+        own: &mut Server,
+        status: &Status,
+        timeline: u32,
+        is_writable: bool,
+    ) -> io::Result<()> {
+        let archiver = Archiver::read(instance, &mut own.session, true)?;
+        self.stuck_archiver = archiver.as_ref().and_then(|it| it.stuck.clone());
+        if let Some(archiver) = &archiver {
+            let has_mark = status.marks.has(Mark::Backlog);
+            self.backlog.pass(instance, own, &Situation { timeline, has_mark, is_writable, archiver })?;
+        }
+        self.subscriptions = Subscriptions::of(subscriptions::unsafe_ones(&mut own.session)?);
         Ok(())
+    }
+
+    fn report(&self, status: &Status, commits: Commits) -> Report {
+        Report {
+            commits: Some(commits),
+            stands_alone: status.marks.has(Mark::Alone),
+            archiver: self.stuck_archiver.clone(),
+            subscriptions: self.subscriptions.clone(),
+            ..Report::new(State::Primary)
+        }
     }
 }
 

@@ -4,10 +4,11 @@ use std::io;
 use std::time::{Duration, Instant};
 
 use postgresql_rule::{Answer, Mark, Position, Repair, Rule, Source};
-use postgresql_types::{Problem, Report, STANDBY_SCORE, State};
+use postgresql_types::{Problem, Report, STANDBY_SCORE, State, StuckArchiver};
 
 use super::repair::{Repairs, Upstream};
-use super::{ASK, Backoff, Pace};
+use super::{ASK, Backoff, Pace, is_time_for_risks};
+use crate::archiver::Archiver;
 use crate::data::{Condition, LOW_SPACE, NO_SPACE};
 use crate::histories::parse_segment;
 use crate::instance::{Instance, Role};
@@ -37,6 +38,9 @@ pub struct Standby {
     stall: Option<(u64, Instant)>,
     /// Starts in a row after which the server has not answered, and the time of the last.
     starts: Option<(u32, Instant)>,
+    risks_examined: Option<Instant>,
+    /// A standby has an archiver only with `archive_mode = always`.
+    stuck_archiver: Option<StuckArchiver>,
 }
 
 /// What the primary says.
@@ -137,13 +141,18 @@ impl Standby {
         {
             let timeline = upstream.answer.history.timeline;
             own.drop_marks(&status.marks.matching(|it| it.is_outdated(timeline) || it == Mark::Backlog))?;
-            let (report, score) = standby_score(instance, report(State::Streaming).with_lag(lag));
+            let streaming = Report { archiver: self.stuck_archiver.clone(), ..report(State::Streaming) };
+            let (report, score) = standby_score(instance, streaming.with_lag(lag));
             instance.publish(&report, score.filter(|_| status.members.is_some()));
             if !seen.status.marks.has(Mark::Backlog) {
                 archive::note_progress(instance, &mut upstream.server.session)?;
             }
             self.stall = None;
             self.repairs.succeeded(instance)?;
+            if is_time_for_risks(&mut self.risks_examined) {
+                self.stuck_archiver =
+                    Archiver::read(instance, &mut own.session, false)?.and_then(|it| it.stuck);
+            }
             let awaits_mark =
                 status.members.is_none() || instance.database.members.len() == 2 && !stands_alone;
             return Ok(if awaits_mark { Pace::Changing } else { Pace::Steady });

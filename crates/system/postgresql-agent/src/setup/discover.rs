@@ -18,6 +18,7 @@ use crate::process::{self, User, seconds};
 use crate::psql::Session;
 use crate::query::ROLE;
 use crate::server::{self, Process};
+use crate::subscriptions;
 
 /// The agent's marks and sessions need so many slots and WAL senders.
 const SPARE: u32 = 8;
@@ -55,7 +56,7 @@ const ERRORS: [(&str, &str); 10] = [
     ),
 ];
 
-const WARNINGS: [(&str, &str); 6] = [
+const WARNINGS: [(&str, &str); 7] = [
     (
         "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE slot_name NOT LIKE 'systole\\_%' AND NOT temporary HAVING count(*) > 0",
         "replication slots do not fail over, and keep WAL on this host after a failover: {}",
@@ -72,6 +73,10 @@ const WARNINGS: [(&str, &str); 6] = [
     (
         "SELECT 1 WHERE current_setting('archive_mode') <> 'off'",
         "whichever member is the primary runs archive_command: it must reach the same archive from all of them",
+    ),
+    (
+        "SELECT 1 WHERE current_setting('archive_mode') = 'always'",
+        "with archive_mode = always, all members archive the same WAL: if archive_command refuses a file that the archive has, set archive_mode = on",
     ),
     (
         "SELECT string_agg(name, ', ') FROM pg_settings WHERE pending_restart HAVING count(*) > 0",
@@ -177,6 +182,9 @@ fn find_faults(session: &mut Session, origin: &mut Origin) -> io::Result<()> {
             found.extend(session.column(query)?.first().map(|it| text.replace("{}", it)));
         }
     }
+    origin.warnings.extend(subscriptions::unsafe_ones(session)?.iter().map(|it| {
+        format!("a failover can lose rows of the subscription {}. To prevent that, {}", it.name, it.remedy())
+    }));
     let layout = &origin.layout;
     let advice = ": keep all its files in one subdirectory of a file system";
     origin

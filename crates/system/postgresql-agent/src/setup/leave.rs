@@ -89,7 +89,7 @@ pub fn release(instance: &Instance, keeps_access: bool) -> io::Result<Vec<String
             describe(instance)?;
             stop(instance)?;
             if instance.condition()? == Condition::Usable {
-                promote(instance)?;
+                said = promote(instance)?;
             }
         }
         if let Err(error) = clean_up(instance, keeps_access) {
@@ -122,8 +122,8 @@ pub fn release(instance: &Instance, keeps_access: bool) -> io::Result<Vec<String
     Ok(said)
 }
 
-/// Without a vote, to a timeline that this copy has not heard of.
-fn promote(instance: &Instance) -> io::Result<()> {
+/// Without a vote, to a timeline that this copy has not heard of. Gives what the administrator has to know.
+fn promote(instance: &Instance) -> io::Result<Vec<String>> {
     let datadir = &instance.layout().datadir;
     server::launch(instance)?;
     instance.volatile.clear(Volatile::Role)?;
@@ -131,10 +131,7 @@ fn promote(instance: &Instance) -> io::Result<()> {
     let own = instance.stored_timeline()?;
     let timeline = own.max(instance.stored_marks()?.promise()) + 1;
     let archives =
-        instance.configured("archive_mode")? == "on" && instance.configured("archive_library")?.is_empty();
-    if archives {
-        archive::withdraw(instance, |_| true)?;
-    }
+        instance.configured("archive_mode")? != "off" && instance.configured("archive_library")?.is_empty();
     // a server that has not yet chosen its timeline would take that of an empty history file
     let has_chosen = || {
         server::postmaster(datadir).is_none_or(|it| it.status == "ready") || server::has_replayed(instance)
@@ -157,15 +154,7 @@ fn promote(instance: &Instance) -> io::Result<()> {
     pg_ctl(&["reload"])?;
     pg_ctl(&["promote", "-w", "-t", &RECOVERY.as_secs().to_string()])?;
     wait_for(seconds(60), || Ok(server::postmaster(datadir).filter(|it| it.status == "ready")))?;
-    if archives {
-        archive::withdraw(instance, |name| name.ends_with(".partial") && timeline > own + 1)?;
-        archive::offer(
-            instance,
-            &instance.configured("archive_command")?,
-            archive::unarchived(instance, timeline)?,
-        );
-    }
-    Ok(())
+    if archives { archive::finish(instance, timeline) } else { Ok(Vec::new()) }
 }
 
 fn clean_up(instance: &Instance, keeps_access: bool) -> io::Result<()> {
