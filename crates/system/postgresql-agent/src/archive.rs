@@ -110,12 +110,18 @@ pub fn hold(instance: &Instance, unarchived: &Unarchived) -> io::Result<()> {
 
 /// Notes how far a primary without a backlog has archived.
 pub fn note_progress(instance: &Instance, primary: &mut Session) -> io::Result<()> {
-    let [name] = primary.row("SELECT last_archived_wal FROM pg_stat_archiver")?;
-    if name.len() == 24 && instance.durable.get(Durable::Archived).as_ref() != Some(&name) {
+    let [last] = primary.row("SELECT last_archived_wal FROM pg_stat_archiver")?;
+    if let Some(name) = progress(&instance.durable.get(Durable::Archived).unwrap_or_default(), &last) {
         // an older note only costs duplicates
-        let _ = instance.durable.set(Durable::Archived, &name);
+        let _ = instance.durable.set(Durable::Archived, name);
     }
     Ok(())
+}
+
+/// The segment to note when `last` has been archived. The label of a base backup follows the backup's first segment, which may be old.
+fn progress<'a>(noted: &str, last: &'a str) -> Option<&'a str> {
+    let segment = last.get(..24)?;
+    (last == segment && segment != noted || last.ends_with(".backup") && segment > noted).then_some(segment)
 }
 
 /// The archive works if it has taken the new timeline's history file.
@@ -239,6 +245,15 @@ mod tests {
         assert_eq!(of(Some((2, 8))), (2..5, 2..9, false));
         assert_eq!(of(None), (2..5, 2..9, false));
         assert_eq!(of(Some((5, 12))), (5..5, 9..9, true));
+    }
+
+    #[test]
+    fn a_backup_label_counts_as_progress_only_forward() {
+        let [older, newer] = [3, 4].map(|number| segment_name(2, number, 16 << 20));
+        let label = format!("{older}.00000028.backup");
+        assert_eq!([progress("", &label), progress(&newer, &label)], [Some(&*older), None]);
+        assert_eq!([progress(&older, &newer), progress(&newer, &newer)], [Some(&*newer), None]);
+        assert_eq!([progress("", "00000002.history"), progress("", &format!("{newer}.partial"))], [None; 2]);
     }
 
     #[test]
