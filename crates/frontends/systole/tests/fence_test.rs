@@ -188,3 +188,23 @@ fn after_a_false_fencing_the_status_names_the_service_and_the_remedy() {
     );
     assert_eq!(copies(directory.path()), ["node3"]);
 }
+
+#[test]
+fn a_device_that_points_at_another_nodes_machine_is_only_tested_by_force() {
+    let directory = tempfile::tempdir().unwrap();
+    let (path, cluster) = (directory.path(), with_service_on_node3(directory.path()));
+    fs::write(path.join("agents/sbin/failing"), "").unwrap();
+    cluster.run("pcs stonith update pdu pcmk_host_map=node1:1;node2:2;node3:2");
+    for command in ["node3 --yes", "node2 --yes", "node3 --status-only", "node3 --dry-run"] {
+        fails_with(
+            &cluster,
+            &format!("fence test {command}"),
+            "was not tested, because pdu has for node3 and node2 the same plug, 2",
+        );
+    }
+    assert_eq!(copies(path), ["node3"]);
+    assert!(!cluster.run("stonith_admin --history *").contains("node"), "no device was used");
+
+    cluster.run("fence test node1 --status-only");
+    fails_with(&cluster, "fence test node2 --yes --force", "fencing of node2 failed");
+}

@@ -4,7 +4,9 @@ use std::io::Write;
 use std::process::ExitCode;
 use std::time::Instant;
 
+use cluster::NodeName;
 use cluster::fencing::distrust::{TEST_CLIENT, explanation};
+use cluster::fencing::mixup::mixups;
 use cluster::fencing::outlook::{Way, outlook};
 use commands::fencing::Fences;
 use commands::fencing::observer::{Observer, VANISHES_WITHIN};
@@ -15,7 +17,7 @@ use super::evacuation::with_empty_node;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole fence test node2                  moves its services, fences node2, and checks that it goes down\n  systole fence test node2 --status-only    only queries its devices from this host\n  systole fence test node2 --dry-run        shows what the fencing would interrupt\n\nThe result is kept as a node attribute (fence-proven, fence-checked); 'systole fence status' shows it.\nExit codes: 0 passed, 1 failed, 105 no such node, 124 timeout."
+    after_help = "Examples:\n  systole fence test node2                  moves its services, fences node2, and checks that it goes down\n  systole fence test node2 --status-only    only queries its devices from this host\n  systole fence test node2 --dry-run        shows what the fencing would interrupt\n\nThe result is kept as a node attribute (fence-proven, fence-checked); 'systole fence status' shows it.\nExit codes: 0 passed, 1 failed or refused, 105 no such node, 124 timeout."
 )]
 pub struct Arguments {
     /// The node to be fenced
@@ -29,6 +31,9 @@ pub struct Arguments {
     /// Do not ask for confirmation
     #[arg(short, long)]
     yes: bool,
+    /// Test although a device of the node points at the same machine as another node's
+    #[arg(long)]
+    force: bool,
 }
 
 pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
@@ -44,6 +49,7 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
     };
     let fences = Fences::in_use(&mut session)?;
     let ways = ways(&fences, &document, &nodes, &node)?;
+    refuse_mixups(&fences, &ways, &node, arguments.force)?;
     if arguments.status_only {
         return check(&mut session, &fences, &ways, &node);
     }
@@ -59,6 +65,21 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
     Observer::begin(&mut session, &node)?;
     with_empty_node(&mut session, &node, |session| prove(session, &node, &arguments.action))?;
     super::early::offer(&mut session, !arguments.yes).map(|()| ExitCode::SUCCESS)
+}
+
+/// A device that points at another node's machine would reset that host, with its services, and report success. The configuration
+/// does not say which of the two nodes has the wrong address, so this holds for both.
+fn refuse_mixups(fences: &Fences, ways: &[Way], node: &str, is_forced: bool) -> Result<(), Problem> {
+    let is_used =
+        |(target, id): &(NodeName, String)| *target == node && ways.iter().any(|it| it.devices.contains(id));
+    let all = mixups(&fences.devices.devices).into_iter();
+    let found = Vec::from_iter(all.filter(|it| it.nodes.iter().any(is_used)).map(|it| it.to_string()));
+    if is_forced || found.is_empty() {
+        found.iter().for_each(|text| eprintln!("WARNING: {text}."));
+        return Ok(());
+    }
+    let advice = "Correct the device with 'pcs stonith update', or add --force to test it as it is";
+    Err(Problem::new(1, format!("{node} was not tested, because {}. {advice}", found.join("; "))))
 }
 
 /// Says what this test risks besides the node itself.
