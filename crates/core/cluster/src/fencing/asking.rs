@@ -182,14 +182,16 @@ impl Fencing {
 
     /// Takes back what plans wanted fenced and `is_wanted` says of no target any more, as far as no device has begun (rule
     /// 4.55.6); and always what has come back since as another run: a device that is used only now would hit the run that
-    /// has joined, and if that one is lost again, this proves nothing of it.
+    /// has joined, and if that one is lost again, this proves nothing of it. A target that has returned and waits outside the
+    /// cluster is not wanted either: the running agent decides, and is not repeated if it fails (rule 4.22.11).
     pub fn withdraw_unwanted(&self, is_wanted: impl Fn(&str) -> bool, cx: &mut Context) {
         if !cx.is_dc() {
             return;
         }
         let scene = self.scene(cx);
         let is_unwanted = |record: &&FenceRecord| {
-            !(scene.is_about_latest_run(record) && (is_wanted(&record.target) || scene.dlm_awaits(record)))
+            let is_needed = is_wanted(&record.target) && !scene.has_returned(record);
+            !(scene.is_about_latest_run(record) && (is_needed || scene.dlm_awaits(record)))
         };
         // a confirmation can overtake an announcement
         let announced = cx.output.outgoing().undelivered().filter_map(|body| match body {

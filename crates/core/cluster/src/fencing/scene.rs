@@ -94,6 +94,13 @@ impl<'a> Scene<'a> {
         !self.is_online(&record.target) && !self.is_about_latest_run(record)
     }
 
+    /// Whether the target was absent at the request, and now stays out of the cluster only because of its fencing.
+    pub fn has_returned(&self, record: &FenceRecord) -> bool {
+        let waits_outside = |id| self.hosts.condition(id) == Condition::BeingFenced;
+        !record.target_was_online
+            && matches!(self.node(&record.target), AnyNode::Cluster(id) if waits_outside(id))
+    }
+
     /// DLM needs the fencing of a node that has dropped out of the membership, even if that comes back. It waits for the
     /// pending one without a request of its own (rule 4.62.4).
     pub fn dlm_awaits(&self, record: &FenceRecord) -> bool {
