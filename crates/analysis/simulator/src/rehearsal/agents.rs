@@ -28,6 +28,7 @@ pub(super) fn configure(world: &mut World, base: &Base, model: &Model<'_>, measu
     for (id, device) in &world.wiring.devices {
         let time = base.conditions.fence_time.unwrap_or(device.usual_time()) + device.agent_delay();
         rules.durations.extend(["off", "reboot"].map(|action| (format!("{id}:{action}"), time)));
+        rules.durations.insert(format!("{id}:status"), QUICK);
     }
     for (id, part) in &base.catalog.parts {
         if part.monitor().is_some_and(|it| it.on_fail == OnFail::Demote) {

@@ -179,6 +179,7 @@ const LINES: &[(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>)] = &[
     ("devices", "devices fail PERCENT, or devices lag TIME", hosts::devices),
     ("supplies", "supplies DEVICE...", hosts::supplies),
     ("qdevice", "qdevice fails|works", hosts::quorum_device),
+    ("fence-network", "fence-network fails|works [on NODE]", hosts::fence_network),
     ("sbd-disk", "sbd-disk NODE fails|works", hosts::sbd_disk),
     ("detection", "detection takes TIME [without stalling]", hosts::detection),
     ("release", "release NODE oldest|current|next", hosts::release),

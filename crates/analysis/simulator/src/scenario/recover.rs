@@ -64,6 +64,7 @@ impl Player {
     /// Fence devices too.
     pub(super) fn repair_agents(&mut self) {
         self.world.sbd.without_disk.clear();
+        self.world.set_fence_network(&Vec::from_iter(self.world.hosts.keys().copied()), true);
         let AgentRules { shortest, longest, supplies, writes, .. } = std::mem::take(&mut self.world.agents);
         self.world.agents = AgentRules { shortest, longest, supplies, writes, ..AgentRules::default() };
     }

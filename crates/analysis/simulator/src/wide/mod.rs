@@ -98,7 +98,11 @@ mod tests {
     use super::*;
 
     /// Lines of the scenario language that no seed has, with the reason.
-    const EXEMPT_EVENTS: [(&str, &str); 14] = [
+    const EXEMPT_EVENTS: [(&str, &str); 15] = [
+        (
+            "fence-network",
+            "it matters for the tie-breaker, which is not drawn; tests/clusters/switch_reboot.rs has it",
+        ),
         ("tool", "it sends the requests that the other events send; the scenario 'remote-tools' has it"),
         ("checker", "reports change no decision; the scenario 'host-reports' has it"),
         ("waits", "it belongs to 'checker'"),

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cluster::fencing::power::is_power_agent;
 use cluster::{
     AgentMetadata, AgentName, AgentRun, ExecutionStatus, ExitCode, FenceRun, Input, NodeId, Op, OperationId,
     OperationResult,
@@ -221,15 +222,16 @@ impl World {
         let connects = self.connect_fence_agent(id, &run);
         let duration = if connects { self.duration(id, &run.device, &run.action) } else { FOR_EVER };
         let target = run.target.is_some();
+        let uses_network = !matches!(&*run.agent, "fence_kdump" | "fence_sbd");
         let fails = target && self.agents.fence_fails > 0 && self.random.chance(self.agents.fence_fails);
         let fails = fails || self.sbd.is_unusable(&run.agent, id);
         let duration =
             duration.max(self.sbd.message_wait(&run.agent).filter(|_| target && !fails).unwrap_or(0));
         let fixed = self.agents.codes.get(&format!("{}:{}", run.device, run.action)).copied();
         let time = self.time;
-        let Some(host) = self.hosts.get_mut(&id) else { return };
+        let Some(host) = self.hosts.get(&id) else { return };
         let timeout_at = time + run.timeout;
-        host.processes.push(Process {
+        let mut process = Process {
             id: run.id,
             run: host.runs,
             resource: run.device.clone(),
@@ -242,7 +244,11 @@ impl World {
             target: None,
             began: time,
             record: None,
-        });
+        };
+        if uses_network {
+            self.reach_fence_network(id, &mut process, duration);
+        }
+        self.hosts.entry(id).and_modify(|host| host.processes.push(process));
     }
 
     pub(super) fn cancel(&mut self, id: NodeId, operation: OperationId) {
@@ -334,6 +340,10 @@ impl World {
                 self.falsely_fenced.extend(survivor);
             } else if run.agent == STORAGE_SWITCH {
                 self.ports_switched.push((target.clone(), format!("{} {}", run.device, run.action)));
+            } else if matches!(&*run.action, "off" | "reboot") && self.has_fired_back(target, id) {
+                for name in [target.clone(), self.hosts[&id].name.clone()] {
+                    self.switch(id, &run.device, "off", &name);
+                }
             } else if !self.sbd.has_missed(&run.agent, self.id(target), process.began) {
                 self.switch(id, &run.device, &run.action, target);
             }
@@ -342,7 +352,7 @@ impl World {
     }
 
     /// What a fence device does to a host when `by` uses it.
-    pub(super) fn switch(&mut self, by: NodeId, device: &str, action: &str, target: &str) {
+    pub fn switch(&mut self, by: NodeId, device: &str, action: &str, target: &str) {
         if self.switch_remote(action, target) {
             return;
         }
@@ -436,8 +446,8 @@ impl World {
     }
 }
 
-/// What every simulated agent says of itself.
-pub(super) fn metadata(agent: &AgentName) -> AgentMetadata {
+/// What every simulated agent says of itself. Only a pair needs `status` to be offered (rule 4.54.5).
+pub(super) fn metadata(agent: &AgentName, is_pair: bool) -> AgentMetadata {
     let action = |name: &str| cluster::AgentAction {
         name: name.to_owned(),
         automatic: name == "on" && agent.agent_type == STORAGE_SWITCH,
@@ -448,6 +458,9 @@ pub(super) fn metadata(agent: &AgentName) -> AgentMetadata {
         // a device that knows by itself whom it fences
         (true, "fence_list") => &["on", "off", "reboot", "list", "status", "monitor", "metadata"],
         (true, STORAGE_SWITCH) => &["on", "off", "monitor", "metadata"],
+        (true, name) if is_pair && is_power_agent(name) => {
+            &["on", "off", "reboot", "status", "monitor", "metadata"]
+        }
         (true, _) => &["on", "off", "reboot", "monitor", "metadata"],
         (false, RELOADABLE) => &["start", "stop", "monitor", "reload-agent"],
         (false, _) => &["start", "stop", "monitor"],

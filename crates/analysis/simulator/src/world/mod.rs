@@ -3,6 +3,7 @@
 mod agents;
 mod digest;
 mod disk;
+mod fence_network;
 mod host;
 mod quirk;
 mod records;
@@ -78,6 +79,7 @@ pub struct World {
     /// Corosync's timers, for [`World::run_ring`].
     pub ring: Ring,
     pub(crate) wiring: wiring::Wiring,
+    fence_network: fence_network::FenceNetwork,
     /// By how many versions of the protocol a host's daemon is newer than the others.
     pub newer_by: BTreeMap<NodeId, u16>,
     /// Hosts whose daemons are of the next release, which speaks this one's protocol and more.
@@ -157,6 +159,7 @@ impl World {
             boots_reveal_losses: false,
             ring: Ring::default(),
             wiring: wiring::Wiring::default(),
+            fence_network: fence_network::FenceNetwork::default(),
             newer_by: BTreeMap::new(),
             next_release: BTreeSet::new(),
             oldest_release: BTreeSet::new(),
@@ -473,7 +476,7 @@ impl World {
             Output::Cancel(operation) => self.cancel(id, operation),
             Output::Fence(run) => self.run_fence_agent(id, run),
             Output::FetchMetadata { id: operation, agent } => {
-                let metadata = Some(agents::metadata(&agent));
+                let metadata = Some(agents::metadata(&agent, self.hosts.len() == 2));
                 self.later(id, 5, Input::Metadata { id: operation, metadata });
             }
             Output::WriteCib { serial, text, .. } => {

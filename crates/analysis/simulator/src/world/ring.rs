@@ -189,7 +189,7 @@ impl World {
 
     /// What a power switch does beyond other devices: `status`, and `on` after `off`. True if the run is answered.
     pub(super) fn use_power_switch(&mut self, id: NodeId, process: &Process, run: &FenceRun) -> bool {
-        if self.ring.times.is_none() {
+        if self.ring.times.is_none() && run.action != "status" {
             return false;
         }
         let target = run.target.as_deref().filter(|_| process.code == 0 && !process.timed_out);

@@ -37,7 +37,7 @@ impl World {
         let (Some(device), Some(target)) = (self.wiring.devices.get(&run.device), &run.target) else {
             return true;
         };
-        if !matches!(run.action.as_str(), "off" | "reboot") {
+        if !matches!(run.action.as_str(), "off" | "reboot" | "status") {
             return true;
         }
         let host = self.hosts.get(&self.id(target));
@@ -51,7 +51,10 @@ impl World {
             Method::Login => has_network(by) && target_answers,
             Method::Passive => false,
         };
-        if connects && self.agents.fixed_code(&run.device, &run.action, "").is_none() {
+        if connects
+            && run.action != "status"
+            && self.agents.fixed_code(&run.device, &run.action, "").is_none()
+        {
             let hit_quorate_host = target_answers && host.is_some_and(|it| it.without_quorum_since.is_none());
             let at = self.time + device.agent_delay();
             let (device, target) = (run.device.clone(), target.clone());

@@ -35,6 +35,7 @@ mod requests;
 mod restarts;
 mod rights;
 mod saved_inputs;
+mod switch_reboot;
 mod unfencing;
 mod wide;
 

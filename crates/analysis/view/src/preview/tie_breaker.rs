@@ -4,7 +4,7 @@ use cib::client_link::{DOWN, LINK_PREFIX};
 use cib::options::NoQuorumPolicy;
 use cib::value::Role;
 use cluster_types::fencing::devices::Devices;
-use cluster_types::fencing::race::{Race, tie_breaker_delay};
+use cluster_types::fencing::race::Standing;
 use scheduler::model::{Model, Node};
 
 /// In milliseconds. `None` leaves the scheduler's delay in force.
@@ -22,8 +22,7 @@ pub(super) fn delay(
     }
     let others = Vec::from_iter(members.into_iter().filter(|it| it.name != target.name));
     let [own] = others[..] else { return Some(0) };
-    let race = devices.race(&[own, target].map(|it| it.name.to_string()));
-    let devices_decide = matches!(race, Some((Race::FirstWins | Race::SecondWins, _)));
+    let devices_decide = devices.standing(&[own, target].map(|it| it.name.to_string())).is_some();
     if has_quorum_device && !ignores_quorum || devices_decide || target.online {
         return Some(0);
     }
@@ -31,7 +30,7 @@ pub(super) fn delay(
     let is_favoured = (load(model, own), number(target)) > (load(model, target), number(own));
     let has_lost_link =
         own.attributes.iter().any(|(name, value)| name.starts_with(LINK_PREFIX) && &**value == DOWN);
-    Some(tie_breaker_delay(model.options.priority_fencing_delay, is_favoured, has_lost_link))
+    Some(Standing::new(model.options.priority_fencing_delay, is_favoured, has_lost_link).delay())
 }
 
 /// The sum of its resources' priorities, and their number. A promoted instance adds one to each.

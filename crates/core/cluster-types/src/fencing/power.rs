@@ -2,6 +2,7 @@
 
 use super::device::Device;
 use super::devices::Devices;
+use super::method::Method;
 
 /// The node attribute that `systole fence test` writes: `TIME ACTION by DEVICE+DEVICE on NODE digest=DIGEST`.
 pub const PROVEN: &str = "fence-proven";
@@ -50,14 +51,19 @@ const POWER_AGENTS: [&str; 18] = [
     "redfish",
 ];
 
+/// Whether it is a well-known agent of a power switch or BMC whose "off" can be believed.
+#[must_use]
+pub fn is_power_agent(agent: &str) -> bool {
+    agent.strip_prefix("fence_").is_some_and(|kind| POWER_AGENTS.contains(&kind))
+}
+
 impl Device {
     /// Whether `off`, `on` and `status` are about the power of a machine that stays where it is.
     #[must_use]
     pub fn is_power_switch(&self) -> bool {
-        let kind = self.agent.strip_prefix("fence_").unwrap_or_default();
         let is_wanted = match self.parameters.get("pcmk_early_fencing") {
             Some(text) => cib::value::parse_boolean(text) == Some(true),
-            None => POWER_AGENTS.contains(&kind),
+            None => is_power_agent(&self.agent),
         };
         let is_plain = ["off", "on", "status"].iter().all(|action| self.word(action) == *action);
         // agents accept both spellings
@@ -65,6 +71,13 @@ impl Device {
             ["missing_as_off", "missing-as-off"].into_iter().filter_map(|name| self.parameters.get(name));
         let guesses = missing_as_off.any(|text| cib::value::parse_boolean(text) != Some(false));
         is_wanted && is_plain && !guesses && !self.unfences && !self.is_watchdog()
+    }
+
+    /// Whether a `status` query shows that the device can be reached, as an `off` needs (rule 4.54.5).
+    #[must_use]
+    pub fn can_report_power(&self) -> bool {
+        let is_real = !self.does_nothing() && !self.is_watchdog();
+        self.method() == Method::Power && is_real && self.word("status") == "status"
     }
 
     /// Whether its reboot is the same as `off` and then `on` (rule 4.64.8).

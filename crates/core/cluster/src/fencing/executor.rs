@@ -185,13 +185,18 @@ impl FenceExecutor {
         requested + base + if spread == 0 { 0 } else { self.draw() % (spread + 1) * 1000 }
     }
 
+    /// The device of a run of this part.
+    #[must_use]
+    pub fn device_of(&self, run: OperationId) -> Option<&str> {
+        self.jobs.iter().find(|job| job.state == State::Running(run)).map(|job| job.device.id.as_str())
+    }
+
     /// Takes the end of a run and returns what is to be told; `None` if it is not of this part.
     pub fn done(&mut self, result: &OperationResult, agents: &mut Executor, now: Now) -> Option<Vec<Body>> {
         let at = self.jobs.iter().position(|job| job.state == State::Running(result.id))?;
         let mut job = self.jobs.remove(at);
         let device = job.device.id.clone();
-        let succeeded = result.status == ExecutionStatus::Done && result.exit_code == ExitCode::OK;
-        if succeeded {
+        if has_succeeded(result) {
             agents.release_device(&device);
             let mut all = vec![told(&job.order, ExecutionStatus::Done, "")];
             all.extend(self.merge(&job, result.id));
@@ -203,21 +208,15 @@ impl FenceExecutor {
             }
             return Some(all);
         }
-        let timed_out = result.status == ExecutionStatus::TimedOut || says_timeout(&result.stderr);
+        let (status, reason) = failure_of(&device, result);
         let used = job.budget.saturating_sub(job.until.saturating_sub(now.monotonic));
         let may_repeat = job.is_wanted && job.runs < job.device.attempts(job.order.action.as_str());
-        if may_repeat && !timed_out && used * 10 < job.budget * 7 {
+        if may_repeat && status != ExecutionStatus::TimedOut && used * 10 < job.budget * 7 {
             job.state = State::Pause(now.monotonic + PAUSE);
             self.jobs.push(job);
             return Some(Vec::new());
         }
         agents.release_device(&device);
-        let status = match result.status {
-            _ if timed_out => ExecutionStatus::TimedOut,
-            ExecutionStatus::Done => ExecutionStatus::Error,
-            other => other,
-        };
-        let reason = format!("{device}: {}", failure_text(result));
         Some(vec![told(&job.order, status, &reason)])
     }
 
@@ -252,7 +251,10 @@ impl FenceExecutor {
         for job in &mut self.jobs {
             match job.state {
                 State::Delay(until) if until <= now.monotonic => job.begin(agents, now, out),
-                State::Pause(until) if until <= now.monotonic => job.run(agents, now, out),
+                State::Pause(until) if until <= now.monotonic => match job.take_grace(now) {
+                    Some(until) => job.state = State::Pause(until),
+                    None => job.run(agents, now, out),
+                },
                 _ => {}
             }
         }
@@ -295,11 +297,16 @@ impl FenceJob {
         }
     }
 
+    /// The end of the one wait for the order's withdrawal, if that is due now.
+    fn take_grace(&mut self, now: Now) -> Option<u64> {
+        let is_due = self.is_target_back && !std::mem::replace(&mut self.had_grace, true);
+        is_due.then_some(now.monotonic + JOIN_GRACE)
+    }
+
     /// Delays are over: acts as soon as the device is free.
     fn begin(&mut self, agents: &mut Executor, now: Now, out: &mut Outbox) {
-        if self.is_target_back && !self.had_grace {
-            self.had_grace = true;
-            self.state = State::Delay(now.monotonic + JOIN_GRACE);
+        if let Some(until) = self.take_grace(now) {
+            self.state = State::Delay(until);
             return;
         }
         if !agents.take_device(&self.device.id, self.device.action_limit) {
@@ -371,6 +378,22 @@ fn offers(metadata: Option<&AgentMetadata>, action: &str) -> bool {
 #[must_use]
 pub fn has_automatic_on(metadata: Option<&AgentMetadata>) -> bool {
     metadata.is_some_and(|metadata| metadata.actions.iter().any(|one| one.name == "on" && one.automatic))
+}
+
+#[must_use]
+pub fn has_succeeded(result: &OperationResult) -> bool {
+    result.status == ExecutionStatus::Done && result.exit_code == ExitCode::OK
+}
+
+/// The status and the reason of an attempt that ends with this failed run (rule 4.7.7).
+#[must_use]
+pub fn failure_of(device: &str, result: &OperationResult) -> (ExecutionStatus, String) {
+    let status = match result.status {
+        _ if says_timeout(&result.stderr) => ExecutionStatus::TimedOut,
+        ExecutionStatus::Done => ExecutionStatus::Error,
+        other => other,
+    };
+    (status, format!("{device}: {}", failure_text(result)))
 }
 
 fn says_timeout(stderr: &str) -> bool {

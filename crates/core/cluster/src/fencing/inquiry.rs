@@ -259,6 +259,11 @@ impl Inquiries {
         )));
     }
 
+    /// The device of a run of this part.
+    pub fn device_of(&self, run: OperationId) -> Option<&str> {
+        self.asking.get(&run).map(|question| question.device.as_str())
+    }
+
     /// Takes the end of a run; the device that is free again, nothing if the run is not of this part.
     pub fn done(&mut self, result: &OperationResult, devices: &Devices, now: Now) -> Option<String> {
         let question = self.asking.remove(&result.id)?;

@@ -29,6 +29,7 @@ pub mod registry;
 mod repetitions;
 mod rounds;
 mod scene;
+mod status_checks;
 mod survivors;
 mod suspects;
 mod tie_breaker;
@@ -60,6 +61,7 @@ use owner::Waiting;
 pub use record::{FenceOrder, FenceRecord, FenceState, HUMAN, Offer, Survival, UNFENCING_ATTRIBUTES};
 pub use registry::RegistryChange;
 use scene::Scene;
+use status_checks::StatusChecks;
 use suspects::Suspects;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -75,6 +77,8 @@ pub(crate) struct Fencing {
     /// This node served more than its peer when that left the view.
     #[serde(default)]
     is_favoured: bool,
+    #[serde(default)]
+    status_checks: StatusChecks,
     /// When this DC last planned a fencing that repeated the one before, in epoch milliseconds.
     repetitions: BTreeMap<NodeName, i64>,
     suspects: Suspects,
@@ -92,6 +96,7 @@ impl Fencing {
             waiting: BTreeMap::new(),
             counter: Counter::default(),
             is_favoured: false,
+            status_checks: StatusChecks::default(),
             repetitions: BTreeMap::new(),
             suspects: Suspects::default(),
             lingering: None,
@@ -108,6 +113,7 @@ impl Fencing {
         let outcome = change(&mut self.devices);
         self.history.note_reconfiguration(&old, self.devices.all());
         self.early.outdate();
+        self.status_checks.outdate();
         self.suspects.forget_settled(self.devices.all());
         outcome
     }
@@ -205,6 +211,7 @@ impl Fencing {
         let all = [
             self.owned.next_deadline().filter(|_| cx.membership.may_fence()),
             self.devices.next_deadline(),
+            self.status_checks.next_deadline(),
             self.early.next_deadline(),
             self.hearing.next_deadline(),
             self.suspects.next_deadline(),

@@ -101,15 +101,21 @@ impl Fencing {
             }
             return;
         }
+        if self.history.is_withdrawn(&order.operation) && !order.has_begun {
+            cx.send(own_devices::refused(&order, NOT_WANTED));
+        } else if let Some(order) = self.hold_for_status(order, execution, cx) {
+            self.use_device(order, execution, cx);
+        }
+    }
+
+    /// Passes an order to this node's device, which acts after its delay.
+    pub(super) fn use_device(&mut self, order: FenceOrder, execution: &mut Execution, cx: &mut Context) {
         let circumstances = Circumstances {
             splits: may_split(&order, self.devices.all(), cx),
             is_target_away: matches!(self.scene(cx).node(&order.target), AnyNode::Cluster(id) if !cx.view().members.contains(&id)),
             is_target_back: is_target_back(&order, self.history.get(&order.operation), &self.scene(cx), cx),
         };
-        let told = match self.history.is_withdrawn(&order.operation) && !order.has_begun {
-            true => Some(own_devices::refused(&order, NOT_WANTED)),
-            false => self.devices.order(order, circumstances, &mut Host::new(execution, cx)),
-        };
+        let told = self.devices.order(order, circumstances, &mut Host::new(execution, cx));
         told.into_iter().for_each(|body| cx.send(body));
     }
 
@@ -138,7 +144,9 @@ impl Fencing {
         let has_returned =
             self.history.get(id).is_some_and(|record| !self.scene(cx).is_about_latest_run(record));
         let reason = if has_returned { HAS_RETURNED } else { NOT_WANTED };
-        let told = self.devices.withdraw(id, reason, &mut Host::new(execution, cx));
+        let mut told = self.devices.withdraw(id, reason, &mut Host::new(execution, cx));
+        let held = self.status_checks.remove(|order| order.operation == id && !order.has_begun);
+        told.extend(held.iter().map(|order| own_devices::refused(order, reason)));
         let mut steps: Vec<Step> = told.into_iter().map(Step::Send).collect();
         steps.extend(self.owned.withdraw(id, reason, &Scene::new(&self.hearing, cx)));
         self.take_steps(steps, cx);
@@ -164,8 +172,13 @@ impl Fencing {
 
     /// A fence agent's run ended: of a fencing operation, a question to a device, or a monitor of one.
     pub fn on_run_done(&mut self, result: OperationResult, execution: &mut Execution, cx: &mut Context) {
-        if self.early.take_power(&result, execution.executor_mut()) {
+        if self.early.take_power(&result, execution.executor_mut())
+            || self.status_checks.take_result(&result, &mut Host::new(execution, cx))
+        {
             return;
+        }
+        if let Some(device) = self.devices.unreachable_device(&result) {
+            self.status_checks.note_outage(device);
         }
         match self.devices.take_result(&result, &mut Host::new(execution, cx)) {
             Some(told) => told.into_iter().for_each(|body| cx.send(body)),
@@ -176,6 +189,7 @@ impl Fencing {
     /// Goes on with all that waits for devices that are free again, whoever has used them: fencing first, then
     /// questions, then monitors.
     pub fn use_free_devices(&mut self, execution: &mut Execution, cx: &mut Context) {
+        self.check_status(execution, cx);
         while let Some(device) = execution.executor_mut().take_free_device() {
             self.devices.use_free(&mut Host::new(execution, cx)).into_iter().for_each(|body| cx.send(body));
             execution.on_device_free(&device, cx);
@@ -184,6 +198,7 @@ impl Fencing {
 
     /// Nobody waits any more for what this node's devices were to do for an operation.
     pub fn forget_devices_of(&mut self, operation: &str, execution: &mut Execution, cx: &mut Context) {
+        self.status_checks.remove(|order| order.operation == operation);
         self.devices.forget(operation, &mut Host::new(execution, cx));
     }
 

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::scene::Host;
 use crate::fencing::devices::Devices;
-use crate::fencing::executor::{Circumstances, FenceExecutor, told};
+use crate::fencing::executor::{Circumstances, FenceExecutor, has_succeeded, told};
 use crate::fencing::inquiry::{Inquiries, Surroundings};
+use crate::fencing::race::SLOW_ANSWER;
 use crate::fencing::registry::Registry;
 use crate::fencing::{FenceOrder, outlook};
 use crate::{Body, ExecutionStatus, FenceRecord, OperationResult, Outbox, RegisteredDevice, RegistryChange};
@@ -119,6 +120,12 @@ impl OwnDevices {
     pub fn take_metadata(&mut self, host: &mut Host<'_>) -> Vec<Body> {
         self.executor.metadata(host.agents, host.now, host.out);
         self.continue_offers(host)
+    }
+
+    /// The device of a run that has just ended, if a fencing has failed with it, or if it was slow to say whom it can fence.
+    pub fn unreachable_device(&self, result: &OperationResult) -> Option<&str> {
+        let failed = self.executor.device_of(result.id).filter(|_| !has_succeeded(result));
+        failed.or_else(|| self.inquiries.device_of(result.id).filter(|_| result.executed > SLOW_ANSWER))
     }
 
     /// A fence agent's run ended. `None`: it was a monitor.

@@ -59,6 +59,16 @@ impl Owned {
         self.operations.entry(id.to_owned()).and_modify(|operation| operation.skip(devices));
     }
 
+    /// The devices of the level that this order of this node begins. Empty if it continues a level, or is not awaited.
+    pub fn beginning_level(&self, order: &FenceOrder) -> Vec<String> {
+        self.operations.get(&order.operation).map(|it| it.beginning_level(order.attempt)).unwrap_or_default()
+    }
+
+    /// Allows the present attempt of an operation so many more milliseconds.
+    pub fn extend_limits(&mut self, id: &str, more: u64) {
+        self.operations.entry(id.to_owned()).and_modify(|operation| operation.extend_limits(more));
+    }
+
     /// Lets a new operation wait for those that could undo it, or that it could undo.
     pub fn queue(&mut self, new: &FenceRecord, history: &FenceHistory) {
         let is_earlier =

@@ -293,6 +293,22 @@ impl FenceOperation {
         Next::Order(order)
     }
 
+    /// The devices of the level that this attempt begins. Without a topology, each device is a level.
+    #[must_use]
+    pub fn beginning_level(&self, attempt: u32) -> Vec<String> {
+        match (self.awaiting.as_ref().filter(|it| it.attempt == attempt), &self.walk) {
+            (Some(_), Some(Walk::Levels(walk))) => walk.beginning_level(),
+            (Some(awaited), _) => vec![awaited.device.clone()],
+            (None, _) => Vec::new(),
+        }
+    }
+
+    /// Allows the present attempt so many more milliseconds.
+    pub fn extend_limits(&mut self, more: u64) {
+        self.deadline += more;
+        self.awaiting.iter_mut().for_each(|awaited| awaited.until += more);
+    }
+
     /// All ways were tried: perhaps the watchdog is left (rule 4.59.5).
     fn exhausted(&mut self, context: &Context<'_>) -> Next {
         if self.walk.as_ref().is_some_and(Walk::only_optional_left) {

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-pub use cluster_types::fencing::power::{DIGEST_MARK, EARLY_CLIENT, PROVEN, is_current, tested_devices};
+pub use cluster_types::fencing::power::{
+    DIGEST_MARK, EARLY_CLIENT, PROVEN, is_current, is_power_agent, tested_devices,
+};
 use serde::{Deserialize, Serialize};
 
 use super::FenceRecord;

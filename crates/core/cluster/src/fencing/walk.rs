@@ -321,6 +321,13 @@ impl LevelWalk {
         }
     }
 
+    /// The devices that must act in the current level, if the last pick is the first of them.
+    #[must_use]
+    pub fn beginning_level(&self) -> Vec<String> {
+        let steps = self.levels.get(self.level).filter(|_| self.at == 0).into_iter().flatten();
+        steps.filter(|step| !step.optional).map(|step| step.device.clone()).collect()
+    }
+
     /// Moves on after a failure: to the first untried level, or else to the next one that can still succeed.
     fn choose_level(&mut self, offers: &Offers, members: &[NodeId], may_repeat: bool) -> Option<()> {
         let count = self.levels.len();

@@ -41,6 +41,11 @@ pub(in crate::scenario) enum HostEvent {
         node: String,
         works: bool,
     },
+    /// For one node, or for all.
+    FenceNetwork {
+        node: Option<String>,
+        works: bool,
+    },
     Damage(String, Damage),
     PowerCycle(Vec<String>),
     Outage(Vec<String>, u64),
@@ -157,6 +162,12 @@ const WORKS: [(&str, bool); 2] = [("fails", false), ("works", true)];
 
 pub(super) fn quorum_device(line: &mut Line<'_>) -> Parsed<Deed> {
     Ok(Deed::Host(HostEvent::QuorumDevice { works: line.choice(&WORKS)? }))
+}
+
+pub(super) fn fence_network(line: &mut Line<'_>) -> Parsed<Deed> {
+    let works = line.choice(&WORKS)?;
+    let node = if line.has("on") { Some(line.node()?) } else { None };
+    Ok(Deed::Host(HostEvent::FenceNetwork { node, works }))
 }
 
 pub(super) fn sbd_disk(line: &mut Line<'_>) -> Parsed<Deed> {

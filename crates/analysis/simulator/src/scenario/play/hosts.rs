@@ -60,6 +60,11 @@ impl Player {
                 world.bus.voting.device.as_ref().ok_or("'quorum device' must come before 'start'")?;
                 world.bus.set_quorum_device(*works, world.time);
             }
+            HostEvent::FenceNetwork { node, works } => {
+                let is_meant = |id: &_| node.as_ref().is_none_or(|name| world.id(name) == *id);
+                let hosts = Vec::from_iter(world.hosts.keys().copied().filter(is_meant));
+                world.set_fence_network(&hosts, *works);
+            }
             HostEvent::SbdDisk { node, works } => {
                 world.sbd.timeout.ok_or("'sbd TIME' must come before 'start'")?;
                 let id = world.id(node);
