@@ -92,7 +92,7 @@ impl Filter {
             let all = lines::split(content);
             let mut marked = Vec::from_iter(all.iter().zip(record::marks(*record, &all)));
             marked.retain(|(line, _)| !line.text.is_empty() && !line.is_ignored(ignored));
-            masked += &self.masked(&marked);
+            masked += &self.masked(&marked, record.is_some());
             shared += &without_own_lines(&marked, *record);
         }
         let texts = [common, plain, masked, shared].map(|it| digest(it.as_bytes()));
@@ -101,7 +101,8 @@ impl Filter {
 
     /// With a mark for this host in the lines that name no other. A file with a line about another node alone stays as it
     /// is, because its mirror image may mean the opposite. So does a line that all hosts had at the last sync.
-    fn masked(&self, marked: &[(&Line<'_>, Mark<'_>)]) -> String {
+    /// Without a record, those lines are left out, since one host may have a `bind` line that the others do not need.
+    fn masked(&self, marked: &[(&Line<'_>, Mark<'_>)], has_record: bool) -> String {
         let names_other = |line: &Line<'_>| !lines::named(&line.text, &self.other_nodes).is_empty();
         let own = |line: &Line<'_>| lines::named(&line.text, &self.own_words);
         let is_list = marked
@@ -112,6 +113,7 @@ impl Filter {
             || names_other(line)
         {
             true => format!("{}\n", line.text),
+            false if !has_record && !own(line).is_empty() => String::new(),
             false => lines::masked(&line.text, &own(line)) + "\n",
         };
         marked.iter().map(text).collect()
@@ -220,7 +222,7 @@ mod tests {
         assert!(is_same("on 10.0.0.1\non 10.0.0.2", "on 10.0.0.1\non 10.0.0.2"));
         assert!(is_same("name node1\nmembers node1,node2", "name node2\nmembers node1,node2"));
         assert!(is_same("primary node1 # a", "primary node1 # b"));
-        assert!(!is_same("bind 10.0.0.1:80", "bind 10.0.0.2:81") && !is_same("a\nbind 10.0.0.1:80", "a"));
+        assert!(is_same("bind 127.0.0.1", "bind 127.0.0.1\nbind 127.0.0.1 10.0.0.2"));
         assert!(!is_same("a=1", "a=2"));
         assert!(!is_same("backend 10.0.0.11", "backend 10.0.0.21"));
         assert!(!is_same("peer node10", "peer node20"));

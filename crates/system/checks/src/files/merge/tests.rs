@@ -159,8 +159,7 @@ fn without_a_record_a_file_that_names_only_its_host_keeps_those_lines() {
     assert_eq!(cluster.hosts[1].text, "name = node2.lan\nid=2\nsize=9\nbind 10.0.0.2:80");
     assert!(cluster.warnings.is_empty());
     for new in ["bind 10.0.0.1:81\n", "bind *:80\n"] {
-        let mut cluster = Cluster::of(&[new, "bind 10.0.0.2:80\n"]);
-        assert!(!cluster.is_same() && cluster.sync(0, None).is_err());
+        assert!(Cluster::of(&[new, "bind 10.0.0.2:80\n"]).sync(0, None).is_err());
     }
 }
 
