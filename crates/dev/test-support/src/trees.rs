@@ -51,7 +51,8 @@ const MONITORING: &str = "pcp sosreport prometheus-hacluster-exporter\n";
 const SERVICES: &str = "--reinstall apache2 nginx haproxy postgresql mariadb-server redis-server postfix bind9 bind9-host samba \
     memcached rpcbind webfs ssl-cert systemd-sysv\n\
     lighttpd caddy squid mosquitto dnsmasq unbound dns-root-data dovecot-imapd vsftpd slapd pgbouncer ca-certificates\n\
-    acl attr\n";
+    acl attr\n\
+    php-fpm\n";
 
 /// Packages that cluster hosts have beside the manager. Scripts find the list in `/shared/neighbours`.
 pub const NEIGHBOURS: &str = "dlm-controld drbd-utils gfs2-utils lvm2-lockd ocfs2-tools sbd booth booth-pacemaker \

@@ -4,7 +4,7 @@ use std::io;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use change::operations::Operation;
+use change::check_scope::{self, ScopedCheck};
 use change::service_check::Check;
 use change::unit_settings::{CHECK, GUARD, UnitSettings};
 use change::{Change, Configuration};
@@ -31,7 +31,7 @@ pub enum Command {
     after_help = "Examples:\n  systole service check nginx http://localhost/health\n  systole service check redis script:ping\n  systole service check nginx            try the configured check\n  systole service check nginx --remove\n\nNothing is restarted. Exits with 1 if the check fails."
 )]
 pub struct SetCheck {
-    /// A resource of class systemd
+    /// A resource of class systemd, or its group
     name: String,
     /// An HTTP or HTTPS URL, tcp:PORT, or script:NAME for a file in /etc/systole/service-checks.d
     check: Option<Check>,
@@ -124,52 +124,86 @@ fn set_meta(
     Ok(change::apply(configuration, &change, false).map(drop)?)
 }
 
+/// The check that judges a resource.
+fn check_of(configuration: &Configuration, id: &str) -> Option<ScopedCheck> {
+    ScopedCheck::all(&UnitSettings::all(configuration)).into_iter().find(|it| it.judges(id))
+}
+
+/// The unit that has or gets the check of `name`. In a group without a check, that is the unit which names the service.
+fn owner_in(configuration: &Configuration, name: &str) -> Result<UnitSettings, Problem> {
+    let units = units_of(configuration, name)?;
+    let checks = ScopedCheck::all(&units);
+    match &checks[..] {
+        [] => {
+            let main = units.iter().find(|it| it.is_service() && it.part_of.is_none());
+            Ok(main.unwrap_or(&units[0]).clone())
+        }
+        [only] => Ok(only.owner.clone()),
+        _ => {
+            let names = Vec::from_iter(checks.iter().map(|it| &*it.owner.resource)).join(", ");
+            Err(refusal(format!("{name} has several checks: name one of {names}")))
+        }
+    }
+}
+
 fn check(watch: &mut Watch<'_>, arguments: &SetCheck) -> Result<(), Problem> {
     let (configuration, name) = (Configuration::new(watch.session.cib()?), &arguments.name);
-    let units = units_of(&configuration, name)?;
-    let [unit] = &units[..] else {
-        let names = Vec::from_iter(units.iter().map(|it| &*it.resource)).join(", ");
-        return Err(refusal(format!("{name} has several units: name one of {names}")));
-    };
+    let mut unit = owner_in(&configuration, name)?;
+    // any unit of a service stands for it, except to give that unit a check of its own
+    if let Some(scoped) = check_of(&configuration, &unit.resource).filter(|_| arguments.check.is_none()) {
+        unit = scoped.owner;
+    }
+    let unit = &unit;
     let value = match &arguments.check {
         Some(check) => {
             let tried = try_check(watch, &unit.unit, check, None, arguments.force);
             warn(tried.map_err(|it| it.followed_by("Nothing was changed."))?);
-            warn(without_monitor(&configuration, &unit.resource));
             check.to_string()
         }
         None if arguments.remove => String::new(),
         None => return try_configured(watch, unit),
     };
+    let edit = |configuration: &mut Configuration| {
+        set_meta(configuration, unit, CHECK, &value)?;
+        if !arguments.remove {
+            check_scope::widen(configuration, &unit.resource);
+        } else if units_of(configuration, &unit.resource)?[0].check.is_some() {
+            return Err(refusal(format!(
+                "{name} inherits {CHECK} from its group, clone, template or the defaults: remove it there"
+            )));
+        }
+        Ok(())
+    };
+    let mut after = configuration.clone();
+    edit(&mut after)?;
+    let scoped = check_of(&after, &unit.resource).filter(|_| !arguments.remove);
+    warn(scoped.as_ref().and_then(without_monitor));
+    let members = Vec::from_iter(scoped.iter().flat_map(|it| &it.members).map(|it| &*it.resource));
+    let reach = match members.len() {
+        0 | 1 => String::new(),
+        _ => format!(" It judges these units together: {}.", members.join(", ")),
+    };
     let outcome = if arguments.remove { "no check".to_owned() } else { format!("the check {value}") };
     if arguments.dry_run {
-        println!("Nothing was done. {name} would have {outcome}.");
+        println!("Nothing was done. {name} would have {outcome}.{reach}");
         return Ok(());
     }
-    watch.session.edit("systole", |configuration| {
-        set_meta(configuration, unit, CHECK, &value)?;
-        match arguments.remove && units_of(configuration, name)?[0].check.is_some() {
-            true => Err(refusal(format!(
-                "{name} inherits {CHECK} from its group, clone, template or the defaults: remove it there"
-            ))),
-            false => Ok(()),
-        }
-    })?;
+    watch.session.edit("systole", edit)?;
     // only the wait matters: the trial has said what the hosts find
     host_issues(watch, |_| false)?;
-    println!("{name} has {outcome} now.");
+    println!("{name} has {outcome} now.{reach}");
     let mut attributes = configuration.document.root_element().descendants().filter_map(|it| it.attr("name"));
-    if attributes.any(|it| view::health::last_copy::failed_resource(it) == Some(&unit.resource)) {
-        println!("Its earlier failures still count: 'systole resource cleanup {name}' clears them.");
+    let is_meant = |id: &str| id == unit.resource || members.contains(&id);
+    if attributes.any(|it| view::health::last_copy::failed_resource(it).is_some_and(is_meant)) {
+        let whole = unit.group.as_ref().filter(|_| members.len() > 1).unwrap_or(name);
+        println!("Its earlier failures still count: 'systole resource cleanup {whole}' clears them.");
     }
     Ok(())
 }
 
-fn without_monitor(configuration: &Configuration, id: &str) -> Option<String> {
-    let resource =
-        configuration.resource(id).filter(|it| configuration.attribute(*it, "template").is_empty())?;
-    let recurs = |it: &Operation| cib::value::interval_or_zero(it.get("interval")) > 0;
-    (!Operation::all_of(configuration, resource).iter().any(recurs))
+fn without_monitor(scoped: &ScopedCheck) -> Option<String> {
+    let id = &scoped.first().resource;
+    (!scoped.first().has_monitor)
         .then(|| format!("{id} has no monitor, so only its start is checked: run 'systole resource op add {id} monitor interval=10s'"))
 }
 

@@ -5,6 +5,7 @@
 
 pub mod access;
 pub mod catalog;
+pub mod check_scope;
 pub mod checks;
 pub mod client_link;
 pub mod clones;

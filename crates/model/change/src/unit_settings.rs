@@ -10,10 +10,12 @@ use crate::Configuration;
 
 pub const GUARD: &str = "unit-guard";
 pub const CHECK: &str = "service-check";
+pub const SCOPE: &str = "service-check-scope";
 pub const JOB_WAIT: &str = "timer-job-wait";
 pub const PART_OF: &str = "service-part-of";
 pub const FILES: &str = "service-files";
 pub const EXCLUDED_FILES: &str = "service-files-excluded";
+const GRACE: &str = "service-check-grace";
 const UPGRADE_WAIT: &str = "package-upgrade-wait";
 
 /// The monitor interval for a unit with a check. Its attempts and the grace period add 14 s until a hung server is killed.
@@ -28,11 +30,30 @@ pub struct UnitSettings {
     pub guard: Option<bool>,
     /// As it is configured, so it may be invalid.
     pub check: Option<String>,
+    /// `None` acts like [`Scope::Unit`], but nobody has chosen that.
+    pub scope: Option<Scope>,
     pub times: CheckTimes,
+    /// Its grace period is configured, and not the default.
+    pub has_own_grace: bool,
+    /// The id of its group.
+    pub group: Option<String>,
+    /// The resource that it was added with.
+    pub part_of: Option<String>,
+    /// It has a recurring monitor.
+    pub has_monitor: bool,
+    /// An earlier member of its group is neither a unit nor an address, so it may be a server.
+    pub follows_agent: bool,
     /// How long recovery waits for a package upgrade.
     pub upgrade_wait: Duration,
     /// How long the stop of a timer waits for its job. `None`: the job is left alone.
     pub job_wait: Option<Duration>,
+}
+
+/// What a check judges; see [`crate::check_scope`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    Unit,
+    Group,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,7 +94,7 @@ impl CheckTimes {
         CheckTimes {
             timeout: time("service-check-timeout", 1),
             wait: time("service-check-wait", 0),
-            grace: time("service-check-grace", 0),
+            grace: time(GRACE, 0),
         }
     }
 }
@@ -82,6 +103,26 @@ impl Default for CheckTimes {
     fn default() -> CheckTimes {
         CheckTimes::read(|_| None)
     }
+}
+
+/// Whether it is a service unit, with or without `.service`. Other types of units have no processes that can hang.
+pub fn is_service(unit: &str) -> bool {
+    ![".socket", ".mount", ".timer", ".path"].iter().any(|it| unit.ends_with(it))
+}
+
+fn is_recurring_monitor(configuration: &Configuration, operation: NodeId) -> bool {
+    let get = |name| configuration.attribute(operation, name);
+    get("name") == "monitor"
+        && get("role") != "Stopped"
+        && parse_boolean(get("enabled")) != Some(false)
+        && parse_interval(get("interval")).is_some_and(|it| it > 0)
+}
+
+/// The recurring monitors that a primitive or template has itself, for a resource that runs.
+pub fn monitors(configuration: &Configuration, owner: NodeId) -> Vec<NodeId> {
+    let mut all = crate::operations::elements(configuration, owner);
+    all.retain(|it| is_recurring_monitor(configuration, *it));
+    all
 }
 
 impl UnitSettings {
@@ -109,7 +150,24 @@ impl UnitSettings {
         // a socket starts before the service that would answer its group's check
         let check =
             if agent.kind.ends_with(".socket") { configuration.meta(primitive, CHECK) } else { meta(CHECK) };
+        let group = configuration.container(primitive).filter(|it| configuration.name(*it) == "group");
+        let members = group.map(|it| configuration.primitives(it)).unwrap_or_default();
+        let mut earlier =
+            members.into_iter().take_while(|it| *it != primitive).map(|it| configuration.agent(it));
         Some(UnitSettings {
+            scope: meta(SCOPE).and_then(|it| match &*it.to_ascii_lowercase() {
+                "unit" => Some(Scope::Unit),
+                "group" => Some(Scope::Group),
+                _ => None,
+            }),
+            has_own_grace: meta(GRACE).is_some(),
+            group: group.map(|it| configuration.id(it).to_owned()),
+            part_of: configuration.meta(primitive, PART_OF),
+            has_monitor: template
+                .into_iter()
+                .chain([primitive])
+                .any(|it| !monitors(configuration, it).is_empty()),
+            follows_agent: earlier.any(|it| it.class != "systemd" && !it.kind.starts_with("IP")),
             resource: configuration.id(primitive).to_owned(),
             guard: meta(GUARD).and_then(|it| parse_boolean(&it)),
             check: check.filter(|it| !it.is_empty()),
@@ -122,6 +180,15 @@ impl UnitSettings {
 
     pub fn all(configuration: &Configuration) -> Vec<UnitSettings> {
         configuration.resources().into_iter().filter_map(|it| UnitSettings::of(configuration, it)).collect()
+    }
+
+    pub fn is_service(&self) -> bool {
+        is_service(&self.unit)
+    }
+
+    /// The resource that names the service which it belongs to.
+    pub fn service(&self) -> &str {
+        self.part_of.as_deref().unwrap_or(&self.resource)
     }
 
     pub fn is_guarded(&self) -> bool {

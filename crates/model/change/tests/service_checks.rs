@@ -1,6 +1,7 @@
 //! The syntax of service checks, and where a unit's settings come from.
 
 use change::Configuration;
+use change::check_scope::ScopedCheck;
 use change::service_check::Check;
 use change::unit_settings::UnitSettings;
 
@@ -64,4 +65,62 @@ fn settings_are_inherited_by_systemd_units_only() {
     let found =
         all.iter().map(|it| (&*it.unit, it.is_guarded(), it.check.as_deref(), it.times.grace.as_secs()));
     assert_eq!(Vec::from_iter(found), [("a.socket", false, None, 3), ("a", true, Some("tcp:1"), 60)]);
+}
+
+/// The checks of a group, each as `OWNER: MEMBERS, LAST`. A unit is its name with its settings: `check=`, `scope=` and `of=`.
+fn scopes(group_settings: &str, units: &[&str]) -> Vec<String> {
+    let meta = |settings: &str| {
+        let pairs = settings.split(' ').filter_map(|it| it.split_once('=')).map(|(name, value)| {
+            let name = match name {
+                "check" => "service-check",
+                "scope" => "service-check-scope",
+                _ => "service-part-of",
+            };
+            format!("<nvpair name='{name}' value='{value}'/>")
+        });
+        format!("<meta_attributes>{}</meta_attributes>", String::from_iter(pairs))
+    };
+    let primitives = units.iter().map(|unit| {
+        let name = unit.split(' ').next().unwrap();
+        let interval = if unit.contains("unmonitored") { 0 } else { 10 };
+        format!(
+            "<primitive id='{name}' class='systemd' type='{name}'>{}\
+             <operations><op name='monitor' interval='{interval}s'/></operations></primitive>",
+            meta(unit)
+        )
+    });
+    let text = format!(
+        "<cib><configuration><resources><group id='g'>{}{}</group>\
+         <primitive id='apart' class='systemd' type='apart'/></resources></configuration></cib>",
+        meta(group_settings),
+        String::from_iter(primitives)
+    );
+    let all = UnitSettings::all(&Configuration::new(xml::Document::parse(&text).unwrap()));
+    let describe = |it: ScopedCheck| {
+        let members = Vec::from_iter(it.members.iter().map(|it| &*it.resource)).join(" ");
+        format!("{}: {members}, {}", it.owner.resource, it.last().resource)
+    };
+    ScopedCheck::all(&all).into_iter().map(describe).collect()
+}
+
+#[test]
+fn a_check_of_the_group_is_monitored_on_its_first_service_and_awaited_on_its_last() {
+    let web = "web check=a scope=group";
+    assert_eq!(scopes("", &[web, "php"]), ["web: web php, php"]);
+    assert_eq!(scopes("", &["php", web]), ["web: php web, web"]);
+    assert_eq!(scopes("", &["a.mount", "db.socket", "db", web, "php", "a.timer"]), ["web: db web php, php"]);
+    assert_eq!(scopes("", &["db unmonitored", "php", web]), ["web: php web, web"]);
+    assert_eq!(scopes("check=a scope=group", &["web", "php"]), ["web: web php, php"]);
+}
+
+#[test]
+fn a_check_leaves_out_the_units_of_another_one_and_stays_with_its_unit_by_default() {
+    let (web, mail) = ("web check=a scope=group", "mail check=b scope=group");
+    assert_eq!(scopes("", &["db check=a", "app"]), ["db: db, db"]);
+    assert_eq!(
+        scopes("", &[web, "php of=web", "spool", mail]),
+        ["web: web php, php", "mail: spool mail, mail"]
+    );
+    assert_eq!(scopes("", &[web, "mail check=b", "spool of=mail"]), ["web: web, web", "mail: mail, mail"]);
+    assert_eq!(scopes("", &[web, "php of=web check=b"]), ["web: web, php", "php: php, php"]);
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use api::{HostIssue, Impact};
 use change::service_check::Check;
-use platform::unit::{Fault, MAX_TIMEOUT, Unit};
+use platform::unit::{Fault, MAX_TIMEOUT, Unit, is_listening};
 use platform::unit_guard::Guards;
 use scheduler::model::{Model, ResourceId};
 use scheduler::state;
@@ -71,7 +71,7 @@ pub(crate) fn issues(host: &Host, kind: &str, unit: &Unit) -> io::Result<Vec<Hos
             fix,
         ));
     }
-    found.extend(unit.stop_risk(settings.check_port).map(|risk| {
+    found.extend(stop_risk(host, settings, unit).map(|risk| {
         let fix = "make sure that its stop ends a hung service within the unit's TimeoutStopSec";
         view::health::hosts::note(STOP_RISK, unit.name(), format!("{kind} {risk}"), fix)
     }));
@@ -97,6 +97,25 @@ pub(crate) fn issues(host: &Host, kind: &str, unit: &Unit) -> io::Result<Vec<Hos
     let data = unit.local_data(&|path| host.is_on_storage(path));
     found.extend(data.iter().map(|it| view::health::hosts::local_data(kind, &it.to_string_lossy())));
     Ok(found)
+}
+
+/// Why a stop can get the node fenced. It follows the unit's name in a sentence.
+fn stop_risk(host: &Host, settings: &Settings, unit: &Unit) -> Option<String> {
+    let is_elsewhere =
+        |port: &u16| unit.is_active() && is_listening(*port) && !unit.service().listens_on(*port);
+    let Some(port) = settings.check_port.filter(is_elsewhere) else {
+        return unit.stop_risk(settings.check_port);
+    };
+    let holds_port = |name: &String| {
+        Unit::inspect(name)
+            .is_ok_and(|it| it.service().listens_on(port) || it.get("Listen").contains(&format!(":{port} ")))
+    };
+    if host.units.iter().any(|(name, other)| other.top == settings.top && holds_port(name)) {
+        return unit.stop_risk(None);
+    }
+    unit.stop_risk(Some(port)).or_else(|| {
+        Some(format!("does not contain the server on port {port}, so a hang can get its node fenced unless that server stops with its group"))
+    })
 }
 
 /// The units that start with this one, but are not in its group.

@@ -24,6 +24,13 @@ pub fn age(pid: u32) -> Option<std::time::Duration> {
     std::time::Duration::try_from_secs_f64(uptime - started / TICKS).ok()
 }
 
+/// The control group in which systemd tracks a process, such as `/system.slice/a.service`. Empty if the process is gone.
+pub fn control_group(pid: u32) -> String {
+    let text = std::fs::read_to_string(format!("/proc/{pid}/cgroup")).unwrap_or_default();
+    let of_version_1 = text.lines().find_map(|it| Some(it.split_once(":name=systemd:")?.1));
+    of_version_1.or_else(|| text.lines().find_map(|it| it.strip_prefix("0::"))).unwrap_or_default().to_owned()
+}
+
 /// One process of this boot. A later one may get the same id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {

@@ -15,6 +15,7 @@ const EXEMPT: [(&[&str], &str); 9] = [
         &[
             "unit-guard",
             "service-check",
+            "service-check-scope",
             "service-check-timeout",
             "service-check-wait",
             "service-check-grace",

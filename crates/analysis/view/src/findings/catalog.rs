@@ -82,6 +82,16 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (63, &[Warning], "SELinux is enforcing on a host, and lacks Systole's policy module."),
     (64, &[Warning], "A DRBD resource lacks a fence handler that suspends writes until the peer is fenced."),
     (65, &[Warning], "A DRBD resource lacks the handler `unfence-peer`."),
+    (
+        66,
+        &[Note, Warning],
+        "A group may not start, because a service check runs before its last unit has started.",
+    ),
+    (
+        67,
+        &[Note, Warning],
+        "A service check does not cover the earlier units of its group, so their hang is repaired late.",
+    ),
     (68, &[Warning], "A replicated database cannot archive its WAL."),
     (69, &[Warning], "A failover of a replicated database can lose rows of a logical subscription."),
 ];

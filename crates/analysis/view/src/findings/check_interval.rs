@@ -1,8 +1,9 @@
 //! Offers the monitor interval of `systole service add` for older resources with a service check.
 
 use change::Configuration;
-use change::unit_settings::{CHECK_INTERVAL, UnitSettings};
-use cib::value::{parse_boolean, parse_interval};
+use change::check_scope::ScopedCheck;
+use change::unit_settings::{CHECK_INTERVAL, UnitSettings, monitors};
+use cib::value::parse_interval;
 
 use super::{Finding, Severity};
 use crate::why::Remedy;
@@ -11,19 +12,13 @@ use crate::why::Remedy;
 const SLOW: u64 = 10_000;
 
 pub(super) fn offers(configuration: &Configuration) -> impl Iterator<Item = Finding> {
-    configuration.resources().into_iter().filter_map(|it| offer(configuration, it))
+    ScopedCheck::all(&UnitSettings::all(configuration)).into_iter().filter_map(|it| offer(configuration, &it))
 }
 
-fn offer(configuration: &Configuration, primitive: xml::NodeId) -> Option<Finding> {
-    let id = UnitSettings::of(configuration, primitive).filter(|it| it.check.is_some())?.resource;
-    let monitor = |op: xml::NodeId| {
-        let get = |name| configuration.attribute(op, name);
-        let runs = get("name") == "monitor"
-            && get("role") != "Stopped"
-            && parse_boolean(get("enabled")) != Some(false);
-        Some((parse_interval(get("interval")).filter(|it| runs && *it > 0)?, op))
-    };
-    let monitors = change::operations::elements(configuration, primitive).into_iter().filter_map(monitor);
+fn offer(configuration: &Configuration, scoped: &ScopedCheck) -> Option<Finding> {
+    let (id, primitive) = (scoped.owner.resource.clone(), configuration.resource(&scoped.first().resource)?);
+    let with_interval = |op| Some((parse_interval(configuration.attribute(op, "interval"))?, op));
+    let monitors = monitors(configuration, primitive).into_iter().filter_map(with_interval);
     let (interval, op) = monitors.min_by_key(|it| it.0).filter(|it| it.0 >= SLOW)?;
     let what = format!("the service check of {id} runs only every {} s", interval / 1000);
     let (op, value) = (configuration.id(op).to_owned(), CHECK_INTERVAL.to_owned());

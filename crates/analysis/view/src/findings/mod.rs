@@ -3,6 +3,7 @@
 
 mod catalog;
 mod check_interval;
+mod check_scope;
 mod client_links;
 mod configuration;
 mod directories;
@@ -169,6 +170,7 @@ pub fn all(cluster: Cluster<'_>, live: Option<&api::Status>, local: &Local) -> V
         found.extend(guards::offer(cluster.configuration));
         found.extend(client_links::offer(cluster.configuration));
         found.extend(check_interval::offers(cluster.configuration));
+        found.extend(check_scope::findings(cluster.configuration));
     }
     for Finding { number, severity, .. } in &found {
         debug_assert!(

@@ -1,12 +1,17 @@
-"""server.py PORT: a main process, and a worker that serves HTTP. While /run/hang-PORT exists, it neither answers nor stops."""
+"""server.py PORT [ADDRESS]: a main process, and a worker that serves HTTP. While /run/hang-PORT exists, it neither answers nor stops.
+
+With /run/close-PORT, it closes its port as soon as it is asked to stop.
+"""
 
 import http.server
 import os
 import signal
+import socket
 import sys
 import time
 
 port = int(sys.argv[1])
+address = sys.argv[2] if len(sys.argv) > 2 else "127.0.0.1"
 
 
 def hang():
@@ -15,6 +20,8 @@ def hang():
 
 
 def stop(*_):
+    if os.path.exists(f"/run/close-{port}"):
+        server.server_close()
     hang()
     os._exit(0)
 
@@ -26,9 +33,14 @@ class Page(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
 
+class Server(http.server.HTTPServer):
+    address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
+
+
 if worker := os.fork():
     signal.signal(signal.SIGTERM, lambda *_: os.kill(worker, signal.SIGTERM))
     os.waitpid(worker, 0)
 else:
+    server = Server((address, port), Page)
     signal.signal(signal.SIGTERM, stop)
-    http.server.HTTPServer(("127.0.0.1", port), Page).serve_forever()
+    server.serve_forever()

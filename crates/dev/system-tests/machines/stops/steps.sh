@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The units of machines::cut-short-stops. Each is named after its port, as in web8001.
+# The units of machines::cut-short-stops and machines::hung-stops. Each is named after its port, as in web8001.
 
 # unit PORT SETTING...: SERVER stands for the server's command.
 unit() {

@@ -6,7 +6,7 @@ use std::path::Path;
 use api::{UnitAction, UnitOnHost, UnitRequest};
 use change::moves::{Way, Wish};
 use change::service_check::Check;
-use change::unit_settings::CHECK;
+use change::unit_settings::{CHECK, UnitSettings};
 use change::{Change, Configuration, Pair};
 use client::Client;
 use wizards::{Answers, SERVICE};
@@ -38,6 +38,10 @@ pub struct Plan {
     pub leaves_data: bool,
     /// A check that the service does not have yet.
     check: Option<Check>,
+    /// The check is tried where this unit runs, so not on a copy of the service that lacks it.
+    absent_member: Option<String>,
+    /// A check or a unit is new, so the scope of the service's check is set.
+    widens_check: bool,
     ip: Option<IpAddr>,
     force: bool,
     disable: Vec<Copies>,
@@ -115,6 +119,9 @@ pub fn plan_with_members(
             .collect(),
         ..Plan::default()
     };
+    plan.widens_check = plan.check.is_some() || members.has_service();
+    let running = survey.service.nodes(|it| it.active);
+    plan.absent_member = node.as_ref().or(running.first()).and_then(|it| members.absent_from(it));
     let of_members = Vec::from_iter(members.all().flat_map(|it| it.faults(false)));
     let faults = [survey.faults(has_check), of_members.clone()].concat();
     if !faults.is_empty() && (existing.is_none() || !of_members.is_empty()) && !plan.force {
@@ -131,7 +138,7 @@ pub fn plan_with_members(
         plan.watch_gateway(configuration, existing.is_some(), wanted.get("gateway"))?;
     }
     if let Some(existing) = existing {
-        plan.include(configuration, existing, &survey, &members)?;
+        plan.include(configuration, existing, &survey, &members, has_check)?;
         return plan.update(configuration, existing, owner);
     }
     given.push(("unit".to_owned(), plan.unit.clone()));
@@ -141,7 +148,13 @@ pub fn plan_with_members(
     let needs = wizards::UnitNeeds { has_members: !members.is_empty(), ..survey.needs() };
     (plan.address, plan.service) = wizards::service_parts(&answers(&given)?, &needs);
     let first = if survey.sockets.is_empty() { plan.id.clone() } else { format!("{}-socket", plan.id) };
-    plan.service.extend(members.changes(&survey, &plan.id, &first, &format!("{}-group", plan.id))?);
+    plan.service.extend(members.changes(
+        &survey,
+        &plan.id,
+        &first,
+        &format!("{}-group", plan.id),
+        has_check,
+    )?);
     match owner {
         // left by a run that was interrupted
         Some(it) if configuration.id(it) == format!("{}-address", plan.id) => plan.address.clear(),
@@ -216,6 +229,7 @@ impl Plan {
         existing: xml::NodeId,
         survey: &Survey,
         members: &Members,
+        has_check: bool,
     ) -> Result<(), Problem> {
         if members.is_empty() {
             return Ok(());
@@ -228,7 +242,7 @@ impl Plan {
         }
         let first =
             parts(configuration, &self.id, "socket").first().map_or(&*self.id, |it| configuration.id(*it));
-        let changes = members.changes(survey, &self.id, first, &group)?;
+        let changes = members.changes(survey, &self.id, first, &group, has_check)?;
         self.service.extend(changes);
         self.check_new_ids(configuration, container.is_none())?;
         self.service.extend(members.mounts_first(configuration, existing, &group));
@@ -373,7 +387,10 @@ impl Plan {
     /// Tries the check on the running copies, and asks whether all members support guards. Gives further warnings.
     pub fn try_out(&self, watch: &mut Watch<'_>) -> Result<Vec<String>, Problem> {
         match &self.check {
-            Some(check) => service_guard::try_check(watch, &self.unit, check, self.ip, self.force),
+            Some(check) => {
+                let unit = self.absent_member.as_ref().unwrap_or(&self.unit);
+                service_guard::try_check(watch, unit, check, self.ip, self.force)
+            }
             None if self.changes_configuration() => service_guard::too_old(watch).map(Vec::from_iter),
             None => Ok(Vec::new()),
         }
@@ -400,6 +417,11 @@ impl Plan {
         mut changes: impl Iterator<Item = &'c Change>,
     ) -> Result<(), Problem> {
         changes.try_for_each(|it| change::apply(configuration, it, false).map(drop))?;
+        if self.widens_check {
+            let mut units = UnitSettings::all(configuration);
+            units.retain(|it| it.resource == self.id || it.service() == self.id && it.check.is_some());
+            units.iter().for_each(|it| change::check_scope::widen(configuration, &it.resource));
+        }
         let top = [format!("{}-group", self.id), self.id.clone()]
             .into_iter()
             .find(|it| configuration.resource(it).is_some());

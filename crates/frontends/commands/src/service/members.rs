@@ -2,7 +2,7 @@
 
 use api::UnitRequest;
 use change::groups::Beside;
-use change::unit_settings::PART_OF;
+use change::unit_settings::{CHECK_INTERVAL, PART_OF, is_service};
 use change::{Change, Configuration};
 use client::Client;
 use wizards::SERVICE;
@@ -100,9 +100,28 @@ impl Members {
         self.all().next().is_none()
     }
 
+    /// Whether one of them is a service unit, which a check has to cover.
+    pub fn has_service(&self) -> bool {
+        self.all().any(|it| is_service(&it.service.name))
+    }
+
+    /// One that does not run on `node`, so that a check may fail there.
+    pub fn absent_from(&self, node: &String) -> Option<String> {
+        self.all().find(|it| !it.runs_on(node)).map(|it| it.service.name.clone())
+    }
+
     /// Creates their resources in the group of the service `id`, whose first resource is `first`.
-    pub fn changes(&self, main: &Survey, id: &str, first: &str, group: &str) -> Result<Vec<Change>, Problem> {
+    pub fn changes(
+        &self,
+        main: &Survey,
+        id: &str,
+        first: &str,
+        group: &str,
+        has_check: bool,
+    ) -> Result<Vec<Change>, Problem> {
         let order = Vec::from_iter(self.before.iter().chain([main]).chain(&self.after));
+        // its monitor runs the check
+        let checking = order.iter().position(|it| has_check && is_service(&it.service.name));
         let mut changes = Vec::new();
         for (at, survey) in order.iter().enumerate() {
             let stops_with = survey.service.all(|it| &it.stops_with);
@@ -116,6 +135,10 @@ impl Members {
                     (at < self.before.len()).then(|| Beside { member: first.to_owned(), before: true });
                 for mut primitive in primitives(&own, survey)? {
                     primitive.meta.push((PART_OF.to_owned(), id.to_owned()));
+                    if checking == Some(at) && primitive.id == own {
+                        let monitors = primitive.operations.iter_mut().filter(|it| it.name == "monitor");
+                        monitors.for_each(|it| it.set("interval", CHECK_INTERVAL));
+                    }
                     let members = vec![primitive.id.clone()];
                     changes.push(Change::AddPrimitive(primitive));
                     changes.push(Change::Group { id: group.to_owned(), members, beside: beside.clone() });

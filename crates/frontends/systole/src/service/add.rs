@@ -17,7 +17,7 @@ use view::why::Readiness;
     after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120 --check http://localhost/\n  systole service add postfix --dry-run\n  systole service add shop shop-worker srv-shop.mount    one group\n  systole service add shop --node node2    keep the copy on node2, and stop the others\n\nExits with 0 when the service is up, 1 if it was refused or did not start, and 124 after a timeout."
 )]
 pub struct Add {
-    /// The units, which must be installed on every node. The first that is not a mount gives the service its name and gets the check
+    /// The units, which must be installed on every node. The first that is not a mount gives the service its name; the check covers all of them
     #[arg(required = true, value_name = "UNIT")]
     units: Vec<String>,
     /// A free address that moves with the service; the prefix length is optional
@@ -144,6 +144,7 @@ fn forecast(
     mut configuration: Configuration,
 ) -> Result<Preview, Problem> {
     let mut trial = commands::trial::of_cluster(session.client()?, configuration.document.clone())?;
+    let exists = configuration.resource(&plan.id).is_some();
     plan.edit(&mut configuration)?;
     let mut kept = commands::service::members_of(&configuration, &plan.id);
     kept.retain(|it| plan.keeps(&configuration.agent(*it).kind));
@@ -163,7 +164,9 @@ fn forecast(
         ));
     }
     if let Some(node) = &plan.running_on {
-        if !preview.services.iter().any(|it| it.resource == plan.id && it.after.contains_key(node)) {
+        // the preview omits a service that only gets later units, because nothing happens to it
+        let own = preview.services.iter().find(|it| it.resource == plan.id);
+        if !own.map_or(exists, |it| it.after.contains_key(node)) {
             let advice = "put that node into service, or name another with --node";
             return refusal(format!(
                 "{} runs on {node}, where the cluster would not run it: {advice}",

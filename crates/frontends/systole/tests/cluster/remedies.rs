@@ -260,6 +260,22 @@ fn only_the_gateway_of_service_add_changes_what_survive_tests_and_it_hides_no_of
 }
 
 #[test]
+fn doctor_names_a_group_whose_check_leaves_units_out() {
+    let (check, monitor) = ("meta service-check=tcp:80", "op monitor interval=10s timeout=100s");
+    for (web, group, number) in [
+        (check, "web php".to_owned(), 66),
+        (check, "php web".to_owned(), 67),
+        ("", format!("web php {check}"), 66),
+    ] {
+        let units = format!("primitive web systemd:web {monitor} {web}\nprimitive php systemd:php {monitor}");
+        let saved = Saved::new(DELAY, &format!("{units}\ngroup site {group}"));
+        says(&saved.run(&offer(&saved, number).unwrap()), 0, "");
+        says(&saved.run("systole crm configure show"), 0, "service-check-scope=group");
+        assert_eq!([offer(&saved, 66), offer(&saved, 67)], [None, None]);
+    }
+}
+
+#[test]
 fn doctor_offers_a_shorter_interval_for_a_service_check() {
     let unit = "primitive a systemd:a op monitor interval=10s timeout=100s";
     assert_eq!(offer(&Saved::new(DELAY, unit), 58), None);

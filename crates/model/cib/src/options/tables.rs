@@ -260,6 +260,8 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         .details("On each node, systemd skips every other start, also at boot. 'systole service unguard' lifts that on one host."),
     option("service-check", Text, "", "How to ask the service of a systemd unit as a client would").no_default()
         .details("An HTTP or HTTPS URL, tcp:PORT or script:NAME. A start waits for it, and three failures in a row are a failed monitor."),
+    option("service-check-scope", SelectIgnoringCase(&["unit", "group"]), "unit", "Whether the service check judges only its unit, or the units of its group")
+        .details("With group, the last unit's start waits for the check, and a failure restarts all units. 'systole service add' and 'systole service check' set it for several units."),
     option("service-check-timeout", Duration, "3s", "How long the service check waits for an answer"),
     option("service-check-wait", Duration, "60s", "How long a start waits for the service check to pass")
         .details("The start's timeout also limits it."),

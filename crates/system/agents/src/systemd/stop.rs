@@ -1,11 +1,11 @@
 //! The stop of a service (rule 4.6.12). systemd reports a stop job as done also if it has given up, so a stop that was cut short
-//! succeeds only if the service is shown to have ended.
+//! succeeds only if the service is shown to have ended. For a hung service, the caller asks for more evidence after any stop (rule 4.6.17).
 
 use std::convert::Infallible;
 use std::time::Duration;
 
 use platform::process::Identity;
-use platform::unit::{Location, Service, is_listening};
+use platform::unit::{Location, Service};
 use tokio::time::{Instant, sleep};
 
 use super::bus::BusError;
@@ -52,15 +52,12 @@ async fn empty_group(service: &Service, may_kill: bool, deadline: Instant) -> Re
 }
 
 /// For a service that may live outside the control group.
-fn may_have_survived(before: &Service, after: &Snapshot, location: &Location, hints: StopHints) -> bool {
+fn may_have_survived(before: &Service, after: &Snapshot, location: &Location) -> bool {
     // a client that had to be killed was still waiting for its service, whatever the stop command has returned
     let is_vouched_for = after.has_finished_commands && *location == Location::Unknown;
-    // its stop command has given up by itself
-    let still_hangs =
-        || hints.kill_after.is_some() && after.stage == "failed" && hints.port.is_some_and(is_listening);
     // a job of Type=oneshot works before its unit is active
     let has_run = after.was_active || before.is_executing && matches!(location, Location::Outside(_));
-    after.is_cut_short && has_run && !is_vouched_for || still_hangs()
+    after.is_cut_short && has_run && !is_vouched_for
 }
 
 impl Systemd {
@@ -101,9 +98,7 @@ impl Systemd {
                 format!("the stop of {} was cut short, and {text}", unit.name()),
             )
         };
-        if let Some(doubt) =
-            location.doubt().filter(|_| may_have_survived(&service, &after, &location, hints))
-        {
+        if let Some(doubt) = location.doubt().filter(|_| may_have_survived(&service, &after, &location)) {
             return Ok(failed(format!("its service may still be running: the unit {doubt}")));
         }
         let is_broken = hints.kill_after.is_some() || after.stage == "failed";

@@ -433,21 +433,6 @@ fn the_stop_of_a_unit_without_a_main_process_fails_if_its_command_was_cut_short(
 }
 
 #[test]
-fn a_failed_stop_command_fails_the_stop_while_the_hung_server_listens() {
-    scenario(|fake, systemd, _| async move {
-        let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let open = server.local_addr().unwrap().port();
-        lock(&fake.0).stop = Some(("exit-code", 1, libc::CLD_EXITED, 1));
-        // without a hang, the port may be that of a proxy
-        for (port, kill_after, code) in [(open, Some(LONG), 1), (open, None, 0), (0, Some(LONG), 0)] {
-            fake.unit("x.service", "loaded", "active", Script::Ends("done", "failed"));
-            systemd.set_stop_hints("x", StopHints { port: Some(port), kill_after });
-            assert_eq!(short(&systemd.run("x", "stop", LONG, None).await), (Status::Done, code));
-        }
-    });
-}
-
-#[test]
 fn units_start_and_stop_though_systemd_refuses_to_reload() {
     scenario(|fake, systemd, units| async move {
         lock(&fake.0).refuses_reload = true;

@@ -56,6 +56,13 @@ pub(super) async fn ask(masker: &Masker, check: &str, unit: &str, timeout: Durat
     answer.map_err(|_| unanswered(timeout))?
 }
 
+/// The addresses that a check tries in turn, and its port. `None` for a script.
+pub(super) async fn target(check: &str, timeout: Duration) -> Option<(Vec<IpAddr>, u16)> {
+    let mut check: Check = check.parse().ok()?;
+    let port = check.port()?;
+    Some((addresses(check.host_mut().cloned(), timeout).await.ok()?, port))
+}
+
 /// All that can be known without a running service.
 pub(super) async fn is_installed(check: &str, timeout: Duration) -> Result<(), Failure> {
     match check.parse().map_err(Failure::Unusable)? {

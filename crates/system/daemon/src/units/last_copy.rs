@@ -9,7 +9,6 @@ use cluster::{AttributeUpdate, AttributeValue, Reply, Request};
 use view::health::last_copy::{Placement, failed_resource};
 
 use super::{Cluster, Units};
-use crate::agent_runs::lock;
 
 /// Between two looks at the failures on this node. In a large cluster, the pause is `REST` times as long as a look.
 const PERIOD: Duration = Duration::from_secs(5);
@@ -76,12 +75,12 @@ impl Units {
     /// The node that was left for a service may be lost later, or fail to start it.
     pub(super) async fn keep_last_copies(&self, cluster: &Cluster) {
         let is_waiting = |resource: &&str| {
-            self.settings_of(resource)
-                .is_some_and(|it| it.check.is_some() && !self.states.get(&it.resource).is_monitored)
+            let is_checked = self.settings.check_of(resource).is_some();
+            is_checked && !self.states.get(cib::base_name(resource)).is_monitored
         };
         loop {
             let began = Instant::now();
-            if lock(&self.settings).iter().any(|it| it.check.is_some()) {
+            if !self.settings.checks().is_empty() {
                 let attributes = cluster.attributes(None, Some(&cluster.node)).await.unwrap_or_default();
                 let failed = BTreeSet::from_iter(
                     attributes.iter().filter_map(|it| failed_resource(&it.name)).filter(is_waiting),

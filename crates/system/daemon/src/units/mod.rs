@@ -2,23 +2,26 @@
 
 mod client;
 mod guards;
+mod hang;
 mod http;
 mod last_copy;
 mod moved;
 mod operations;
+mod settings;
 mod state;
+mod stops;
 mod timer_jobs;
 mod tls;
 mod upgrades;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use agents::Systemd;
 use api::{CheckTrial, HostChecks, TrialResult};
-use change::Configuration;
-use change::unit_settings::UnitSettings;
+use change::check_scope::ScopedCheck;
 use cluster::checks::{Due, Order};
 use cluster::{CibQuery, Client, Input, Reply, Request};
 use tokio::sync::{Notify, RwLock, mpsc, watch};
@@ -28,6 +31,7 @@ use crate::agent_runs::lock;
 use crate::api::Context;
 use crate::masking::Masker;
 use client::Failure;
+use settings::Settings;
 use state::States;
 use upgrades::Upgrades;
 
@@ -44,7 +48,9 @@ pub(crate) struct Units {
     owns_host: bool,
     /// From the first join on. Before that, this node's CIB may be an old one.
     cluster: OnceLock<Arc<Cluster>>,
-    settings: Mutex<Vec<UnitSettings>>,
+    settings: Settings,
+    /// The resources with a start or stop in progress.
+    changing: Mutex<BTreeSet<String>>,
     states: States,
     upgrades: Upgrades,
     guards: guards::Keeper,
@@ -91,7 +97,8 @@ impl Units {
             owns_host: directory == platform::Paths::system().running,
             cluster: OnceLock::new(),
             began: Instant::now(),
-            settings: Mutex::default(),
+            settings: Settings::default(),
+            changing: Mutex::default(),
             states: States::open(directory),
             upgrades: Upgrades::open(directory, alarms),
             guards: guards::Keeper::default(),
@@ -129,29 +136,18 @@ impl Units {
     /// Brings the host in line with the configuration. Returns whether all guards are as configured.
     pub async fn update(&self) -> Option<bool> {
         let cluster = self.cluster.get()?;
-        let configuration = self.read_settings(cluster).await?;
+        let configuration = self.settings.read(cluster).await?;
         let is_settled = !self.owns_host
             || self.guards.update(&configuration, &cluster.context.journal, &self.changed).await;
-        let settings = lock(&self.settings).clone();
-        for it in &settings {
-            self.run_new_check(it).await;
+        let checks = self.settings.checks();
+        for unit in self.settings.units() {
+            match checks.iter().find(|it| it.first().resource == unit.resource) {
+                Some(scoped) => self.run_new_check(scoped).await,
+                None if lock(&self.changing).contains(&unit.resource) => {}
+                None => self.states.change(&unit.resource, |it| it.reset("")),
+            }
         }
         Some(is_settled)
-    }
-
-    async fn read_settings(&self, cluster: &Cluster) -> Option<Configuration> {
-        let text = cluster.query(Some("configuration")).await?;
-        // many clusters have no units, and need not parse each configuration again
-        let mut classes = text.split(" class=\"").skip(1);
-        let text =
-            if classes.all(|it| it.starts_with("ocf") || it.starts_with("stonith")) { "" } else { &text };
-        let configuration = Configuration::new(xml::Document::parse(&format!("<cib>{text}</cib>")).ok()?);
-        *lock(&self.settings) = UnitSettings::all(&configuration);
-        Some(configuration)
-    }
-
-    fn settings_of(&self, resource: &str) -> Option<UnitSettings> {
-        lock(&self.settings).iter().find(|it| it.resource == cib::base_name(resource)).cloned()
     }
 
     async fn is_active(&self, unit: &str) -> bool {
@@ -159,16 +155,15 @@ impl Units {
     }
 
     /// A check counts once it has passed, so that is not left to the next monitor.
-    async fn run_new_check(&self, settings: &UnitSettings) {
-        let Some(check) = &settings.check else {
-            return self.states.change(&settings.resource, |it| it.reset(""));
-        };
-        let state = self.states.get(&settings.resource);
-        if state.is_monitored && state.check != *check && self.is_active(&settings.unit).await {
-            let result = client::ask(&self.masker, check, &settings.unit, settings.times.timeout).await;
+    async fn run_new_check(&self, scoped: &ScopedCheck) {
+        let (first, owner) = (scoped.first(), &scoped.owner);
+        let state = self.states.get(&first.resource);
+        let is_new = state.is_monitored && state.check != scoped.check;
+        if is_new && self.is_active(&first.unit).await && self.is_complete(scoped, &first.resource).await {
+            let result = client::ask(&self.masker, &scoped.check, &owner.unit, owner.times.timeout).await;
             // a stop or a monitor may have come meanwhile
-            if self.states.get(&settings.resource) == state {
-                self.note(settings, &result);
+            if self.states.get(&first.resource) == state && self.is_complete(scoped, &first.resource).await {
+                self.note(scoped, &result);
             }
         }
     }
@@ -177,7 +172,7 @@ impl Units {
     pub async fn try_check(&self, order: &Order) {
         let [unit, check] = &order.subjects[..] else { return };
         let times =
-            lock(&self.settings).iter().find(|it| it.unit == *unit).map(|it| it.times).unwrap_or_default();
+            self.settings.units().iter().find(|it| it.unit == *unit).map(|it| it.times).unwrap_or_default();
         let answer = match self.is_active(unit).await {
             true => client::ask(&self.masker, check, unit, times.timeout).await.map(|()| TrialResult::Passed),
             false => client::is_installed(check, times.timeout).await.map(|()| TrialResult::Inactive),
@@ -195,12 +190,13 @@ impl Units {
         trials.retain(|it| report.done.contains(&it.id));
         report.trials.clone_from(&trials);
         self.guards.add_to(report);
+        let checks = self.settings.checks();
         for resource in &mut report.resources {
             resource.issues.extend(self.upgrades.issue(&resource.id));
-            let check = self.settings_of(&resource.id).and_then(|it| it.check);
-            resource
-                .issues
-                .extend(check.and_then(|it| self.states.get(&resource.id).issue(&resource.id, &it)));
+            let scoped = checks.iter().find(|it| it.owner.resource == cib::base_name(&resource.id));
+            let issue =
+                scoped.and_then(|it| self.states.get(&it.first().resource).issue(&resource.id, &it.check));
+            resource.issues.extend(issue);
         }
     }
 }

@@ -9,6 +9,7 @@ use api::{HostIssue, Impact};
 use serde::{Deserialize, Serialize};
 
 use super::client::Failure;
+use super::hang::Hang;
 use crate::agent_runs::lock;
 
 const FILE: &str = "service-checks-1.json";
@@ -16,7 +17,7 @@ const FILE: &str = "service-checks-1.json";
 /// So many failures in a row are a failed monitor.
 const FAILURES: u32 = 3;
 
-/// Of one copy, from its start to its stop.
+/// Of one copy, from its start to its stop. The results of a check are in the state of the unit whose monitor runs it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct State {
@@ -30,12 +31,22 @@ pub(super) struct State {
     last: Option<Failure>,
     /// The grace period for its stop, if it hangs.
     pub kill_after: Option<Duration>,
+    /// The other resources of the service that were not running when the results were found.
+    pub missing: Vec<String>,
+    /// The service that it belongs to was found hung. That is known until it passes its check, or is shown to have ended.
+    pub hang: Option<Hang>,
 }
 
 impl State {
     /// Forgets the results, which say nothing about another check.
     pub fn reset(&mut self, check: &str) {
-        *self = State { is_monitored: self.is_monitored, check: check.to_owned(), ..State::default() };
+        let (is_monitored, hang) = (self.is_monitored, self.hang.take());
+        *self = State { is_monitored, hang, check: check.to_owned(), ..State::default() };
+    }
+
+    /// The last result, if the monitor has failed because of it.
+    pub fn failure(&self) -> Option<&Failure> {
+        self.last.as_ref().filter(|_| self.has_failed())
     }
 
     pub fn note(&mut self, check: &str, result: &Result<(), Failure>, grace: Duration) {
@@ -102,7 +113,8 @@ impl States {
         let before = all.remove(id).unwrap_or_default();
         let mut state = before.clone();
         change(&mut state);
-        let has_changed = state != before && !(state.check.is_empty() && before.check.is_empty());
+        let is_stored = |it: &State| !it.check.is_empty() || it.hang.is_some();
+        let has_changed = state != before && (is_stored(&state) || is_stored(&before));
         all.extend((state != State::default()).then(|| (id.to_owned(), state)));
         if has_changed {
             // without the file, the next daemon waits for the check to pass again
@@ -130,6 +142,23 @@ mod tests {
         }
         let state = States::open(directory.path()).get("r");
         (state.has_failed(), state.kill_after.is_some())
+    }
+
+    #[test]
+    fn a_hang_that_release_0_6_0_has_stored_is_read() {
+        let directory = tempfile::tempdir().unwrap();
+        let stored = r#"{"r":{"is_monitored":true,"check":"a","has_passed":true,"failures":3,
+            "last":{"Unanswered":"no answer"},"kill_after":{"secs":3,"nanos":0}}}"#;
+        std::fs::write(directory.path().join(FILE), stored).unwrap();
+        let state = States::open(directory.path()).get("r");
+        assert_eq!((state.has_failed(), state.kill_after), (true, Some(Duration::from_secs(3))));
+    }
+
+    #[test]
+    fn the_next_daemon_knows_the_hang_of_a_unit_without_a_check_of_its_own() {
+        let directory = tempfile::tempdir().unwrap();
+        States::open(directory.path()).change("r", |it| it.hang = Some(Hang::default()));
+        assert!(States::open(directory.path()).get("r").hang.is_some());
     }
 
     #[test]

@@ -17,9 +17,6 @@ const POLL: Duration = Duration::from_millis(500);
 const FOR_STOP: Duration = Duration::from_secs(120);
 const FOR_KILL: Duration = Duration::from_secs(20);
 
-/// After the daemon's start, a stop waits so long for the configuration.
-const FIRST_JOIN: Duration = Duration::from_secs(60);
-
 async fn inspect(name: &str) -> Option<Unit> {
     let name = name.to_owned();
     timeout(PATIENCE, agents::worker::run(move || Unit::inspect(&name))).await.ok()?.ok()
@@ -37,14 +34,10 @@ impl Units {
         if !timer.ends_with(".timer") && !timer.ends_with(".path") {
             return None;
         }
-        // a stop that is resumed from the previous daemon comes before the first join
-        while self.cluster.get().is_none() && self.began.elapsed() < FIRST_JOIN.min(run.timeout / 2) {
-            sleep(POLL).await;
-        }
-        // the known settings can be seconds old, but only they cover a resource that has just been deleted
-        let known = self.settings_of(&run.resource);
-        self.read_settings(self.cluster.get()?).await;
-        let wait = self.settings_of(&run.resource).or(known)?.job_wait?;
+        // only the known settings cover a resource that has just been deleted
+        let known = self.settings.of(&run.resource);
+        self.refresh_settings(run.timeout, true).await;
+        let wait = self.settings.of(&run.resource).or(known)?.job_wait?;
         let (deadline, for_stop) = (began + run.timeout, FOR_STOP.min(run.timeout / 2));
         let end = async {
             let job = loop {

@@ -144,7 +144,7 @@ impl Units {
         if has_task && held_since.is_some() {
             return self.is_held(&run.resource);
         }
-        let limit = self.settings_of(&run.resource).map_or_else(default_upgrade_wait, |it| it.upgrade_wait);
+        let limit = self.settings.of(&run.resource).map_or_else(default_upgrade_wait, |it| it.upgrade_wait);
         let since = held_since.unwrap_or_else(now);
         // a probe does not know whether the unit should run here, so it only continues the hold of the previous daemon
         if now() >= since + limit || held_since.is_none() && run.interval.is_zero() {
@@ -225,14 +225,14 @@ impl Units {
         Some(if is_ok(&outcome) { Ok(()) } else { Err(failure()) })
     }
 
-    /// Whether a package upgrade has just restarted the unit, which then gets as long to pass its check as after any start.
-    pub(super) async fn is_starting_after_upgrade(&self, settings: &UnitSettings) -> bool {
+    /// Whether a package upgrade has just restarted the unit, which then gets `wait` to pass its check, as after any start.
+    pub(super) async fn is_starting_after_upgrade(&self, settings: &UnitSettings, wait: Duration) -> bool {
         let passed = self.upgrades.with(&settings.resource, |it| it.last_passed_check);
         let is_enabled = self.owns_host && !settings.upgrade_wait.is_zero();
         let Some(passed) = passed.filter(|_| is_enabled) else { return false };
         package_manager(now().saturating_sub(passed)).await.is_some()
             && matches!(self.systemd.activity(&settings.unit).await,
-                Some(Activity::Active(since)) if passed < since && now() < since + settings.times.wait)
+                Some(Activity::Active(since)) if passed < since && now() < since + wait)
     }
 
     pub(super) fn log(&self, severity: Severity, text: String) {

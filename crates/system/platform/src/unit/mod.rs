@@ -5,6 +5,7 @@ mod control;
 mod data;
 mod processes;
 mod pulled;
+mod servers;
 mod starters;
 mod stop;
 #[cfg(test)]
@@ -21,8 +22,9 @@ use std::time::Duration;
 
 pub use control::{Fault, MAX_TIMEOUT};
 pub use data::is_shared;
-pub use processes::is_listening;
+pub use processes::{in_group as processes_in, is_listening};
 pub use pulled::{mount_point, unescape};
+pub use servers::Sockets;
 pub use stop::{Location, Service};
 pub use values::Command;
 

@@ -15,11 +15,11 @@ const HIERARCHIES: [&str; 2] = ["/sys/fs/cgroup/systemd", "/sys/fs/cgroup"];
 const MAX_DESCRIPTORS: usize = 4096;
 
 /// In `/proc/net`: the state of a listening TCP socket, and the flags of a listening Unix socket.
-const TCP_LISTENING: &str = "0A";
+pub(super) const TCP_LISTENING: &str = "0A";
 const UNIX_LISTENING: &str = "00010000";
 
-/// Includes the groups below it. systemd removes a group when it is empty.
-pub(super) fn in_group(group: &str) -> io::Result<Vec<Identity>> {
+/// The processes in a control group and in the groups below it. systemd removes a group when it is empty.
+pub fn in_group(group: &str) -> io::Result<Vec<Identity>> {
     let (group, mut found) = (group.trim_start_matches('/'), Vec::new());
     if !group.is_empty() {
         let top = HIERARCHIES.iter().map(Path::new).find(|it| it.join("cgroup.procs").exists());
@@ -52,6 +52,13 @@ pub(super) fn written_files(processes: &[Identity]) -> BTreeSet<PathBuf> {
     let written = descriptors.filter(|it| it.metadata().is_ok_and(|it| it.mode() & 0o200 != 0));
     let files = written.filter_map(|it| fs::read_link(it.path()).ok());
     files.filter(|it| it.is_absolute() && !it.to_string_lossy().ends_with(" (deleted)")).collect()
+}
+
+/// The targets of the first links in `/proc/PID/fd`.
+pub(super) fn descriptors(pid: u32) -> impl Iterator<Item = String> {
+    let entries =
+        fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten().take(MAX_DESCRIPTORS);
+    entries.filter_map(|it| fs::read_link(it.path()).ok()?.into_os_string().into_string().ok())
 }
 
 /// Empty if the process is gone.
@@ -93,11 +100,7 @@ impl Listeners {
 
     /// Whether one of the processes listens on this port; without a port, on any socket.
     pub fn is_held(&self, port: Option<u16>, processes: &[Identity]) -> bool {
-        let descriptors = processes.iter().flat_map(|it| {
-            fs::read_dir(format!("/proc/{}/fd", it.pid)).into_iter().flatten().flatten().take(MAX_DESCRIPTORS)
-        });
-        descriptors
-            .filter_map(|it| self.0.get(fs::read_link(it.path()).ok()?.to_str()?))
-            .any(|it| port.is_none() || *it == port)
+        let links = processes.iter().flat_map(|it| descriptors(it.pid));
+        links.filter_map(|it| self.0.get(&it)).any(|it| port.is_none() || *it == port)
     }
 }
