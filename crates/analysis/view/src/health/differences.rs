@@ -7,18 +7,49 @@ use api::{ComparedItem, HostChecks, HostIssue, Impact, Listener, ResourceChecks}
 use super::files::is_same;
 use super::hosts::missing;
 
-/// A pattern that differs is replaced by its files that do, unless it is accepted as a whole.
+/// The differences in the files that the table of the host checks names.
+pub(super) struct Differences {
+    pub plain: Vec<HostIssue>,
+    /// Files that differ only in lines that name a host. That may be intended, so they do not block a drain or roll.
+    pub in_host_lines: Vec<HostIssue>,
+}
+
 pub(super) fn of_items(
     own: &[ComparedItem],
     active: &[ComparedItem],
     active_node: &str,
     accepts: impl Fn(&HostIssue) -> bool,
+) -> Differences {
+    let [plain, mut in_host_lines] = [is_same_without_host_lines as Rule, is_same]
+        .map(|is_same| by_rule(own, active, active_node, &accepts, is_same));
+    in_host_lines.retain(|it| !plain.contains(it));
+    for it in &mut in_host_lines {
+        it.text += ", in lines that name a host";
+        it.fix += ". If each host needs its own lines, 'systole service sync' with --keep-lines records that";
+    }
+    Differences { plain, in_host_lines }
+}
+
+/// Whether two lists of [versions](ComparedItem::versions) count as the same.
+type Rule = fn(&[u32], &[u32]) -> bool;
+
+fn is_same_without_host_lines(one: &[u32], other: &[u32]) -> bool {
+    one.iter().zip(other).any(|(one, other)| one == other)
+}
+
+/// A pattern that differs is replaced by its files that do, unless it is accepted as a whole.
+fn by_rule(
+    own: &[ComparedItem],
+    active: &[ComparedItem],
+    active_node: &str,
+    accepts: impl Fn(&HostIssue) -> bool,
+    is_same: Rule,
 ) -> Vec<HostIssue> {
     let patterns = Vec::from_iter(own.iter().filter(|it| it.subject.contains('*')));
     let mut found = Vec::new();
     for it in own.iter().filter(|it| !patterns.iter().any(|pattern| covers(pattern, it))) {
         let Some(other) = counterpart(active, it) else { continue };
-        let Some(issue) = compare(it, other, active_node) else { continue };
+        let Some(issue) = compare(it, other, active_node, is_same) else { continue };
         // release 0.4.0 lists no files
         let lists = |pattern: &ComparedItem, all: &[ComparedItem]| {
             pattern.missing || all.iter().any(|it| covers(pattern, it))
@@ -26,7 +57,7 @@ pub(super) fn of_items(
         let of_file = |file: &ComparedItem| {
             let absent = ComparedItem { missing: true, versions: Vec::new(), ..file.clone() };
             let [own, other] = [own, active].map(|all| counterpart(all, file).unwrap_or(&absent));
-            compare(own, other, active_node)
+            compare(own, other, active_node, is_same)
         };
         let files =
             BTreeSet::from_iter(own.iter().chain(active).filter(|file| covers(it, file)).filter_map(of_file));
@@ -52,7 +83,7 @@ fn covers(pattern: &ComparedItem, file: &ComparedItem) -> bool {
     pattern.kind == file.kind && middle.is_some_and(|it| !it.contains(['/', '*']))
 }
 
-fn compare(it: &ComparedItem, other: &ComparedItem, active_node: &str) -> Option<HostIssue> {
+fn compare(it: &ComparedItem, other: &ComparedItem, active_node: &str, is_same: Rule) -> Option<HostIssue> {
     let text = match (it.missing, other.missing) {
         _ if is_same(&it.versions, &other.versions) => return None,
         (true, false) => return Some(missing(&it.kind, &it.subject, Impact::Doubt)),

@@ -248,8 +248,10 @@ impl Table {
                 if let Some((own, (name, other))) =
                     own.as_ref().ok().zip(reference).filter(|_| !serving.contains(&node))
                 {
-                    issues.extend(differences::of_items(&own.items, &other.items, name, accepts));
-                    searched = files::differences(own, other, &subject.id, name);
+                    let named = differences::of_items(&own.items, &other.items, name, accepts);
+                    issues.extend(named.plain);
+                    searched =
+                        [named.in_host_lines, files::differences(own, other, &subject.id, name)].concat();
                     searched.retain(|it| issues.iter().all(|known| known.subject != it.subject));
                     issues.extend(searched.iter().cloned());
                     notes.extend(differences::of_packages(own, other, name));
