@@ -488,6 +488,17 @@ fn the_tie_breaker_costs_nothing_with_a_third_vote() {
 }
 
 #[test]
+fn a_power_loss_costs_no_head_start_with_a_switch_that_says_off() {
+    let time = |settings: &[&str]| {
+        let pdu = "primitive pdu stonith:fence_apc params pcmk_host_list=n1,n2";
+        after(&cluster(&[&[pdu, WEB, STICKY], settings].concat(), "web|"), Power, "n1").outages[0]
+            .time
+            .unwrap()
+    };
+    assert!(time(&[TIE_BREAKER]).abs_diff(time(&[])) <= SLACK);
+}
+
+#[test]
 fn a_delay_of_the_device_overrides_the_tie_breaker() {
     let device = format!("{FENCE} params pcmk_delay_base=n1:5s");
     let outcome = after(&cluster(&[&device, WEB, STICKY, TIE_BREAKER], "|web"), Link, "n2");

@@ -80,7 +80,7 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
             true => Some(FenceTrouble::Impossible { reason: node.missing.join("; ") }),
             false if node.pretends => Some(FenceTrouble::Impossible { reason: PRETENDS.to_owned() }),
             false if is_never_reset() => Some(FenceTrouble::Impossible { reason: NEVER_RESET.to_owned() }),
-            false => failures(configuration, history, &node).or_else(|| {
+            false => failures(configuration, cib, history, &node).or_else(|| {
                 (node.ways.iter().all(|it| it.ask) && !is_tested()).then_some(FenceTrouble::Unverified)
             }),
         };
@@ -113,8 +113,12 @@ fn outlooks(configuration: &Configuration, cib: &Cib, devices: &Devices, watchdo
 
 /// The failed attempts since a device last fenced the node. A manual confirmation says nothing about the device, nor
 /// does an attempt that the loss of a node has interrupted, or one that lacked a device which the node has now.
+///
+/// A device that did not answer `status` was not tried (rule 4.54.5). That counts while the node is lost; afterwards the device's
+/// monitor and the hosts' checks show whether it can be reached.
 pub fn failures(
     configuration: &Configuration,
+    cib: &Cib,
     history: &[api::Fencing],
     outlook: &NodeOutlook,
 ) -> Option<FenceTrouble> {
@@ -133,8 +137,19 @@ pub fn failures(
     let failed = own().filter(|it| it.state == "failed" && it.status != ExecutionStatus::Cancelled.number());
     let is_interrupted =
         |it: &api::Fencing| [OWNER_LOST, EXECUTOR_LOST, TARGET_RETURNED].contains(&&*it.reason);
-    let failed: Vec<_> =
-        failed.filter(|it| Some(it.at_ms) > success && !is_interrupted(it) && !is_outdated(it)).collect();
+    let state = cib
+        .status
+        .nodes
+        .iter()
+        .find(|it| it.uname.as_deref().is_some_and(|it| it.eq_ignore_ascii_case(node)));
+    let is_lost = state.is_none_or(|it| it.peer.time() <= 0 && it.expected.as_deref() != Some("down"));
+    let withdrawal =
+        own().filter(|it| it.status == ExecutionStatus::Cancelled.number()).map(|it| it.at_ms).max();
+    let has_passed = |it: &api::Fencing| {
+        it.status == ExecutionStatus::NotConnected.number() && (!is_lost || Some(it.at_ms) <= withdrawal)
+    };
+    let counts = |it: &&api::Fencing| !is_interrupted(it) && !is_outdated(it) && !has_passed(it);
+    let failed: Vec<_> = failed.filter(|it| Some(it.at_ms) > success).filter(counts).collect();
     let reason = view::plain::plain(&failed.iter().max_by_key(|it| it.at_ms)?.reason).into_owned();
     Some(FenceTrouble::Failed { times: failed.len(), reason })
 }

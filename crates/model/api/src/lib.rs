@@ -513,7 +513,7 @@ pub struct Fencing {
     /// The same in milliseconds.
     #[serde(default)]
     pub at_ms: i64,
-    /// Execution status of a failure: 2 timed out, 10 no device.
+    /// Execution status of a failure: 2 timed out, 8 the device did not answer, 10 no device.
     #[serde(default)]
     pub status: i32,
     /// Why it failed.

@@ -386,8 +386,7 @@ pub fn has_succeeded(result: &OperationResult) -> bool {
 }
 
 /// The status and the reason of an attempt that ends with this failed run (rule 4.7.7).
-#[must_use]
-pub fn failure_of(device: &str, result: &OperationResult) -> (ExecutionStatus, String) {
+fn failure_of(device: &str, result: &OperationResult) -> (ExecutionStatus, String) {
     let status = match result.status {
         _ if says_timeout(&result.stderr) => ExecutionStatus::TimedOut,
         ExecutionStatus::Done => ExecutionStatus::Error,
@@ -402,7 +401,8 @@ fn says_timeout(stderr: &str) -> bool {
 }
 
 /// What an agent said last, for people.
-fn failure_text(result: &OperationResult) -> String {
+#[must_use]
+pub fn failure_text(result: &OperationResult) -> String {
     let last = result.stderr.lines().rev().map(str::trim).find(|line| !line.is_empty());
     match last {
         _ if !result.exit_reason.is_empty() => result.exit_reason.clone(),

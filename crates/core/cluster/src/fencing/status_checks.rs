@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::FenceOrder;
 use super::device::Device;
 use super::devices::Devices;
-use super::executor::failure_of;
+use super::executor::failure_text;
 use super::inquiry::{agent, agent_run};
 use super::power::Power;
 use super::race::{SLOW_ANSWER, Standing};
@@ -73,7 +73,8 @@ struct Held {
     since: u64,
     /// All devices that can cut the target's power are switches, and have said "off" so far.
     is_off: bool,
-    failure: Option<(ExecutionStatus, String)>,
+    /// Why a device has not answered.
+    failure: Option<String>,
 }
 
 /// The end of an order's wait.
@@ -83,9 +84,8 @@ pub enum Checked {
         order: FenceOrder,
         answer: Answer,
     },
-    Failed {
+    Unanswered {
         order: FenceOrder,
-        status: ExecutionStatus,
         reason: String,
     },
 }
@@ -192,8 +192,8 @@ impl StatusChecks {
             for id in std::mem::take(&mut held.waiting) {
                 self.ask_for(&mut held, id, host);
             }
-            if let Some((status, reason)) = held.failure {
-                checked.push(Checked::Failed { order: held.order, status, reason });
+            if let Some(reason) = held.failure {
+                checked.push(Checked::Unanswered { order: held.order, reason });
             } else if held.waiting.is_empty() && held.running.is_empty() {
                 checked.push(self.release(held));
             } else {
@@ -218,7 +218,7 @@ impl StatusChecks {
         let device = candidate.device.clone();
         let timeout = device.timeout("status", held.order.timeout);
         if now >= limit {
-            held.failure = Some((ExecutionStatus::TimedOut, format!("{id}: another action kept it busy")));
+            held.failure = Some(format!("{id}: another action kept it busy"));
         } else if now >= due
             && let Some(run) = self.start(device, &held.order.target, timeout, host)
         {
@@ -316,7 +316,7 @@ impl StatusChecks {
             if held.running.remove(&result.id) {
                 held.is_off &= power == Power::Off;
                 if !has_answered {
-                    held.failure = Some(failure_of(&run.device.id, result));
+                    held.failure = Some(format!("{}: {}", run.device.id, failure_text(result)));
                 }
             }
         }

@@ -14,7 +14,7 @@ use super::status_checks::{Answer, Checked};
 use super::{DC_CLIENT, FenceOrder, Fencing};
 use crate::context::Context;
 use crate::execution::Execution;
-use crate::{AnyNode, NodeId, Severity, View};
+use crate::{AnyNode, ExecutionStatus, NodeId, Severity, View};
 
 /// What a node serves: the sum of its resources' priorities, then their number. A promoted instance adds one to each.
 fn load(node: NodeId, cx: &Context) -> (i64, usize) {
@@ -115,7 +115,9 @@ impl Fencing {
                     report_answer(&order, answer, cx);
                     self.use_device(order, execution, cx);
                 }
-                Checked::Failed { order, status, reason } => cx.send(told(&order, status, &reason)),
+                Checked::Unanswered { order, reason } => {
+                    cx.send(told(&order, ExecutionStatus::NotConnected, &reason))
+                }
             }
         }
         let Some((id, name)) = rival.filter(|(id, _)| cx.view().hosts.contains(id)) else { return };

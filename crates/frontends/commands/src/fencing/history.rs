@@ -1,6 +1,7 @@
 //! Fencing operations as lines and elements (rule 5b.10).
 
 use api::Fencing;
+use cluster_types::ExecutionStatus;
 use view::markup::Markup;
 use view::status::fencing::{FenceEvent, Outcome};
 
@@ -58,6 +59,8 @@ pub fn trouble(all: &[Fencing], node: &str) -> Option<String> {
     let mut own: Vec<&Fencing> = all
         .iter()
         .filter(|one| one.action != "on" && !one.merged && one.target.eq_ignore_ascii_case(node))
+        // a fencing that was withdrawn has not failed
+        .filter(|one| one.status != ExecutionStatus::Cancelled.number())
         .collect();
     own.sort_by_key(|one| (one.state != "pending", std::cmp::Reverse(one.at_ms)));
     let pending = own.first().filter(|one| one.state == "pending");

@@ -65,7 +65,7 @@ impl<'a> Overview<'a> {
     /// Whether the latest attempt to fence some node failed, or a device is distrusted.
     pub fn has_failed(&self, history: &[Fencing]) -> bool {
         outlook(&self.fences.devices, &self.nodes, self.watchdog).iter().any(|one| {
-            commands::health::failures(self.configuration, history, one).is_some()
+            commands::health::failures(self.configuration, self.cib, history, one).is_some()
                 || !self.distrusted(&one.node).is_empty()
         })
     }
