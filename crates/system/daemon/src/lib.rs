@@ -24,6 +24,7 @@ mod disk_thread;
 mod driver;
 mod end;
 pub mod event_log;
+mod failed_starts;
 mod handover;
 mod journal;
 mod load;

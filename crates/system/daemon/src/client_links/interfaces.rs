@@ -79,6 +79,19 @@ impl Host {
         found.map(|it| it.name.clone())
     }
 
+    /// Whether the address could be started and reached: its interface has a carrier, and an address in the same network.
+    pub fn is_usable(&self, watched: &Watched) -> bool {
+        let interface = self.interface_for(watched).filter(|name| self.has_carrier(name));
+        let index = interface.and_then(|name| self.by_name(&name)).map(|it| it.index);
+        self.addresses.iter().any(|it| Some(it.interface) == index && it.is_in_network(watched.address))
+    }
+
+    /// The interface and prefix length with which this host has the address.
+    pub fn place_of(&self, address: IpAddr) -> Option<(String, u8)> {
+        let found = self.addresses.iter().find(|it| it.address == address)?;
+        Some((self.by_index(found.interface)?.name.clone(), found.prefix))
+    }
+
     /// False also for an interface that is gone.
     pub fn has_carrier(&self, name: &str) -> bool {
         self.by_name(name).is_some_and(|it| self.is_connected(it, MAX_DEPTH))

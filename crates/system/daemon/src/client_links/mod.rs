@@ -1,9 +1,12 @@
-//! Reports the links below floating addresses in node attributes (`docs/configure/client-network.md`). Location rules do the rest.
+//! Reports the links below floating addresses in node attributes (`docs/configure/client-network.md`). Location rules move them.
+//! When a link returns, its address is announced, or gets another start.
 
+mod announce;
 mod damping;
 mod interfaces;
 mod netlink;
 mod peers;
+mod returns;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -18,8 +21,10 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use crate::api::Context;
+use crate::failed_starts::FailedStarts;
 use damping::Damping;
 use peers::Peers;
+use returns::Return;
 
 /// How long it waits for the node.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -37,7 +42,12 @@ const PAUSE: Duration = Duration::from_millis(50);
 pub(crate) async fn serve(context: Context, mut dues: watch::Receiver<Option<Due>>) {
     let Some(due) = dues.wait_for(Option::is_some).await.ok().and_then(|it| it.clone()) else { return };
     let (sender, addresses) = watch::channel(Vec::new());
-    let reporter = Reporter { context: context.clone(), node: due.node.to_string(), links: BTreeMap::new() };
+    let reporter = Reporter {
+        context: context.clone(),
+        node: due.node.to_string(),
+        links: BTreeMap::new(),
+        returns: BTreeMap::new(),
+    };
     tokio::join!(follow_configuration(&context, dues, sender), reporter.run(addresses));
 }
 
@@ -91,6 +101,8 @@ struct Reporter {
     node: String,
     /// By attribute. An address is missing until this host has had an interface for it.
     links: BTreeMap<String, Link>,
+    /// By resource.
+    returns: BTreeMap<String, Return>,
 }
 
 impl Reporter {
@@ -107,6 +119,7 @@ impl Reporter {
             };
             let deadline = self.update(&wanted).await;
             let is_published = self.publish().await.is_some();
+            let deadline = deadline.into_iter().chain(self.follow_returns(&wanted).await).min();
             let is_set = self.links.values().any(|it| it.damping.value().is_some());
             let pauses = [
                 deadline.map(|it| it.saturating_duration_since(Instant::now())),
@@ -178,6 +191,31 @@ impl Reporter {
             link.interface = interface;
         }
         deadlines.into_iter().min()
+    }
+
+    /// Does what is due after the return of a link. Returns when more is due.
+    async fn follow_returns(&mut self, wanted: &[Watched]) -> Option<Instant> {
+        self.returns.retain(|id, _| wanted.iter().any(|it| it.resource == *id));
+        if wanted.is_empty() {
+            return None;
+        }
+        let host = agents::worker::run(netlink::read).await.ok()?;
+        for watched in wanted {
+            let (id, is_usable) = (&watched.resource, host.is_usable(watched));
+            let state = self.returns.entry(id.clone()).or_default();
+            let failed = match state.needs_failure(is_usable) {
+                true => FailedStarts::read(&self.context, &self.node).await,
+                false => None,
+            };
+            let due = state.update(is_usable, failed.as_ref().and_then(|it| it.of(id)), Instant::now());
+            if due.announces && host.has_address(watched.address) {
+                tokio::spawn(announce::announce(watched.address));
+            }
+            if let Some(failed) = failed.filter(|_| due.clears_start) {
+                failed.clear(&self.context, id, &format!("the link of {id} is back")).await;
+            }
+        }
+        self.returns.values().filter_map(Return::deadline).min()
     }
 
     /// Makes this node's attributes match. `None` if that has to be tried again.
