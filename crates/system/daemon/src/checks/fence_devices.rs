@@ -2,10 +2,13 @@
 //!
 //! A BMC has few sessions. So a check is rare, begins only while the cluster is idle, and is killed at the first sign of a fencing.
 //! A fencing is announced to all members before one of them runs the fence agent, so no check overlaps with it.
+//!
+//! A device that passes, and whose start has failed on this node, has that failure cleared.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use agents::{Agent, Class, Control, Outcome, Status};
 use api::vital_signs::FENCE_DEVICE;
@@ -13,7 +16,7 @@ use api::{HostIssue, Impact};
 use cluster::fencing::device::{Device, agent_run};
 use cluster::fencing::devices::Devices;
 use cluster::ring::RingEvent;
-use cluster::{Body, CibQuery, Input, OperationId, Reply, Request};
+use cluster::{Body, CibQuery, ExecutionStatus, Input, OperationId, Reply, Request};
 use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -22,10 +25,18 @@ use super::record::reason;
 use super::{CALLS, ask};
 use crate::agent_runs::lock;
 use crate::api::Context;
+use crate::failed_starts::FailedStarts;
 
 /// Devices that have failed are checked again at this interval, and all of them every third time.
 const INTERVAL: Duration = Duration::from_secs(300);
 const ALL_EVERY: u64 = 3;
+
+/// A device whose start has failed here is checked within this time, which then doubles up to [`INTERVAL`].
+const FAILED_START_INTERVAL: Duration = Duration::from_secs(30);
+
+/// A device's failed starts are cleared at most so often in this time, since its start may fail although its monitor works.
+const MOST_CLEARINGS: usize = 3;
+const CLEARING_WINDOW: Duration = Duration::from_secs(3600);
 
 /// Of a device without `pcmk_monitor_timeout`, in milliseconds.
 const TIMEOUT: u64 = 20_000;
@@ -37,6 +48,9 @@ const RETRY_OFFSET: Duration = Duration::from_secs(2);
 /// The device of each running check, and the means to interrupt it.
 static RUNNING: Mutex<Vec<(String, oneshot::Sender<()>)>> = Mutex::new(Vec::new());
 
+/// A fencing has failed because its device did not answer. All devices are checked once the cluster is idle again.
+static WAS_UNANSWERED: AtomicBool = AtomicBool::new(false);
+
 /// Ends the running checks if one of these inputs of the node may lead to a fencing.
 pub(crate) fn notice(inputs: &[Input]) {
     let is_sign = |input: &Input| match input {
@@ -47,6 +61,11 @@ pub(crate) fn notice(inputs: &[Input]) {
     if inputs.iter().any(is_sign) {
         interrupt(|_| true);
     }
+    let is_unanswered = |input: &Input| {
+        let Input::Message(message) = input else { return false };
+        matches!(&message.body, Body::FenceDone(it) if it.status == ExecutionStatus::NotConnected.number())
+    };
+    WAS_UNANSWERED.fetch_or(inputs.iter().any(is_unanswered), Ordering::Relaxed);
 }
 
 /// Ends the check of a device that the node uses itself, if only for its monitor.
@@ -67,6 +86,8 @@ pub(super) struct FenceDevices {
     definitions: Mutex<BTreeMap<String, String>>,
     /// By device: the definition that has failed, and how.
     failures: Mutex<BTreeMap<String, (Option<String>, HostIssue)>>,
+    /// The device and the time of each failed start that was cleared lately.
+    clearings: Mutex<Vec<(String, Instant)>>,
     /// Held while devices are checked.
     turn: tokio::sync::Mutex<()>,
     changed: Arc<Notify>,
@@ -74,9 +95,10 @@ pub(super) struct FenceDevices {
 
 impl FenceDevices {
     pub fn start(context: Context, changed: Arc<Notify>) -> Arc<FenceDevices> {
-        let (definitions, failures, turn) = Default::default();
-        let devices = Arc::new(FenceDevices { context, definitions, failures, turn, changed });
+        let (definitions, failures, clearings, turn) = Default::default();
+        let devices = Arc::new(FenceDevices { context, definitions, failures, clearings, turn, changed });
         tokio::spawn(devices.clone().repeat());
+        tokio::spawn(devices.clone().follow_failures());
         devices
     }
 
@@ -103,6 +125,44 @@ impl FenceDevices {
         }
     }
 
+    async fn follow_failures(self: Arc<Self>) {
+        let mut interval = FAILED_START_INTERVAL;
+        loop {
+            sleep(interval).await;
+            if WAS_UNANSWERED.load(Ordering::Relaxed) && self.is_idle().await {
+                WAS_UNANSWERED.store(false, Ordering::Relaxed);
+                self.check(|_| true).await;
+            }
+            let failed = self.failed_starts().await;
+            let has_failed = |id: &str| failed.as_ref().is_some_and(|it| it.of(id).is_some());
+            // the configuration is only read if some start has failed
+            let is_due = lock(&self.definitions).keys().any(|id| has_failed(id));
+            let is_due = is_due && self.devices().await.iter().flatten().any(|it| has_failed(&it.id));
+            interval = if is_due { (2 * interval).min(INTERVAL) } else { FAILED_START_INTERVAL };
+            if is_due {
+                self.check(has_failed).await;
+            }
+        }
+    }
+
+    async fn failed_starts(&self) -> Option<FailedStarts> {
+        FailedStarts::read(&self.context, &self.context.engine.as_ref()?.local().name).await
+    }
+
+    async fn clear_failed_start(&self, id: &str) {
+        let Some(failed) = self.failed_starts().await.filter(|it| it.of(id).is_some()) else { return };
+        let is_allowed = {
+            let mut clearings = lock(&self.clearings);
+            clearings.retain(|(_, at)| at.elapsed() < CLEARING_WINDOW);
+            let is_allowed = clearings.iter().filter(|(device, _)| device == id).count() < MOST_CLEARINGS;
+            clearings.extend(is_allowed.then(|| (id.to_owned(), Instant::now())));
+            is_allowed
+        };
+        if is_allowed {
+            failed.clear(&self.context, id, &format!("the fence device {id} answers again")).await;
+        }
+    }
+
     /// This node's position among the configured ones.
     fn rank(&self) -> u32 {
         let Some(engine) = &self.context.engine else { return 0 };
@@ -113,6 +173,9 @@ impl FenceDevices {
     pub async fn check(self: &Arc<Self>, is_wanted: impl Fn(&str) -> bool) {
         let _turn = self.turn.lock().await;
         let Some(mut devices) = self.devices().await else { return };
+        let failed = self.failed_starts().await;
+        let has_failed_start = |id: &str| failed.as_ref().is_some_and(|it| it.of(id).is_some());
+        devices.retain(|it| self.fences_others(it) || has_failed_start(&it.id));
         let mut failures = lock(&self.failures).clone();
         failures.retain(|id, _| devices.iter().all(|it| it.id != *id));
         failures.keys().for_each(|id| self.note(id, None));
@@ -130,7 +193,12 @@ impl FenceDevices {
         running.join_all().await;
     }
 
-    /// Those that this node may use to fence another one. `None` on a remote host, and while the cluster is in maintenance.
+    /// A device that only fences this node need not be reachable from here.
+    fn fences_others(&self, device: &Device) -> bool {
+        self.context.engine.as_ref().is_some_and(|engine| device.hosts != [engine.local().name.clone()])
+    }
+
+    /// Those that this node may use. `None` on a remote host, and while the cluster is in maintenance.
     async fn devices(&self) -> Option<Vec<Device>> {
         let own = self.context.engine.as_ref()?.local().name.clone();
         let query = CibQuery { scope: Some("configuration".to_owned()), ..CibQuery::default() };
@@ -138,10 +206,7 @@ impl FenceDevices {
         let read = move |clock: cib::iso8601::Clock| {
             let document = xml::Document::parse(&format!("<cib>{text}</cib>")).ok()?;
             let ((cib, _), input) = (cib::Cib::from_document(&document), cib::rule::RuleInput::at(clock.now));
-            let is_checked = |it: &Device| {
-                let fences_only_this = it.hosts == [own.clone()];
-                it.usable_by(&own) && !fences_only_this && !it.is_watchdog() && !it.only_listens()
-            };
+            let is_checked = |it: &Device| it.usable_by(&own) && !it.is_watchdog() && !it.only_listens();
             let devices = Devices::read(&cib, &input).devices.into_iter().filter(is_checked);
             let options = cib.cluster_options(&input).options;
             (!options.maintenance_mode).then(|| devices.filter(|_| options.fencing_enabled).collect())
@@ -159,7 +224,10 @@ impl FenceDevices {
         }
         let Some(outcome) = outcome else { return };
         let id = &device.id;
-        let issue = has_failed(&outcome).then(|| {
+        if !has_failed(&outcome) {
+            self.clear_failed_start(id).await;
+        }
+        let issue = (has_failed(&outcome) && self.fences_others(&device)).then(|| {
             let text = format!("the fence device {id} cannot be reached ({})", reason(&outcome));
             let fix = format!(
                 "check the network path to the device, and its login; then run 'systole verify {id}'"
@@ -177,16 +245,20 @@ impl FenceDevices {
         self.changed.notify_one();
     }
 
+    async fn is_idle(&self) -> bool {
+        let Some(Reply::Status(status)) = ask(&self.context, Request::Status).await else { return false };
+        let is_fencing = status.fencing.iter().any(|it| it.state.is_pending());
+        let is_current = self.context.engine.as_ref().is_some_and(|it| it.stalled_for().is_none());
+        status.settled && !is_fencing && is_current
+    }
+
     /// `None` if the cluster may need the device.
     async fn monitor(&self, device: &Device) -> Option<Outcome> {
         // first, so that a fencing either is in the status or interrupts
         let (cancel, mut cancelled) = oneshot::channel();
         lock(&RUNNING).retain(|it| !it.1.is_closed());
         lock(&RUNNING).push((device.id.clone(), cancel));
-        let Reply::Status(status) = ask(&self.context, Request::Status).await? else { return None };
-        let is_fencing = status.fencing.iter().any(|it| it.state.is_pending());
-        let is_stale = self.context.engine.as_ref()?.stalled_for().is_some();
-        if !status.settled || is_fencing || is_stale || cancelled.try_recv().is_ok() {
+        if !self.is_idle().await || cancelled.try_recv().is_ok() {
             return None;
         }
         let timeout = device.timeout("monitor", TIMEOUT);
