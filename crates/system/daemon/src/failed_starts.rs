@@ -50,7 +50,10 @@ impl FailedStarts {
             interval: None,
             only_failed: true,
         };
+        // unlike a cleanup by the cluster itself, this one also clears the host checks' record of the start
+        let client =
+            Client { agent: Some("the retry after a passing fault".to_owned()), ..Client::of_cluster() };
         // without an answer the ban stays, as it would without this attempt
-        let _ = context.ask(Client::of_cluster(), request, Some(TIMEOUT)).await;
+        let _ = context.ask(client, request, Some(TIMEOUT)).await;
     }
 }
