@@ -103,7 +103,7 @@ impl Fencing {
         }
         if self.history.is_withdrawn(&order.operation) && !order.has_begun {
             cx.send(own_devices::refused(&order, NOT_WANTED));
-        } else if let Some(order) = self.hold_for_status(order, execution, cx) {
+        } else if !self.hold_for_status(&order, execution, cx) {
             self.use_device(order, execution, cx);
         }
     }

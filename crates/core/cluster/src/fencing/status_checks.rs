@@ -150,24 +150,22 @@ impl StatusChecks {
     }
 
     /// Holds an order that begins this level, unless all of its devices are exempt. Returns the milliseconds that this can add to
-    /// the order, or the order itself.
+    /// the order.
     pub fn hold(
         &mut self,
-        order: FenceOrder,
+        order: &FenceOrder,
         level: &[&Device],
         standing: Standing,
         now: u64,
-    ) -> Result<u64, FenceOrder> {
+    ) -> Option<u64> {
         let is_asked = |device: &Device| self.devices.get(&device.id).is_some_and(|it| it.has_worked);
         let asked = || level.iter().filter(|it| is_asked(it));
-        let Some(timeout) = asked().map(|it| it.timeout("status", order.timeout)).max() else {
-            return Err(order);
-        };
+        let timeout = asked().map(|it| it.timeout("status", order.timeout)).max()?;
         let ids = Vec::from_iter(asked().map(|it| it.id.clone()));
         let is_off = level.iter().all(|it| it.does_nothing() || is_asked(it) && it.is_power_switch());
         let longest = RETRY + order.timeout + timeout + standing.delay_after_outage();
         self.held.push(Held {
-            order,
+            order: order.clone(),
             standing,
             asked: ids.clone(),
             waiting: ids,
@@ -176,7 +174,7 @@ impl StatusChecks {
             is_off,
             failure: None,
         });
-        Ok(longest)
+        Some(longest)
     }
 
     /// Removes and returns the held orders that match.

@@ -77,27 +77,24 @@ impl Fencing {
         })
     }
 
-    /// Holds an order of the DC that begins a level in a race, until the level's devices have answered. Returns any other order.
+    /// Holds an order of the DC that begins a level in a race, until the level's devices have answered. False for any other order.
     pub(super) fn hold_for_status(
         &mut self,
-        order: FenceOrder,
+        order: &FenceOrder,
         execution: &mut Execution,
         cx: &mut Context,
-    ) -> Option<FenceOrder> {
+    ) -> bool {
         let is_by_dc = self.history.get(&order.operation).is_some_and(|it| it.client == DC_CLIENT);
         let standing = self.standing(&order.target, cx).filter(|_| is_by_dc && order.action.takes_down());
-        let ids = self.owned.beginning_level(&order);
-        let Some(standing) = standing.filter(|_| !ids.is_empty()) else { return Some(order) };
-        let operation = order.operation.clone();
-        self.status_checks.ask_others(&order, &ids, &mut Host::new(execution, cx));
+        let ids = self.owned.beginning_level(order);
+        let Some(standing) = standing.filter(|_| !ids.is_empty()) else { return false };
+        self.status_checks.ask_others(order, &ids, &mut Host::new(execution, cx));
         let level = Vec::from_iter(ids.iter().filter_map(|id| self.devices.all().get(id)));
-        match self.status_checks.hold(order, &level, standing, cx.now.monotonic) {
-            Ok(longest) => {
-                self.owned.extend_limits(&operation, longest);
-                None
-            }
-            Err(exempt) => Some(exempt),
-        }
+        let Some(longest) = self.status_checks.hold(order, &level, standing, cx.now.monotonic) else {
+            return false;
+        };
+        self.owned.extend_limits(&order.operation, longest);
+        true
     }
 
     /// Runs the `status` queries that are due, and carries out the orders whose devices have answered.
