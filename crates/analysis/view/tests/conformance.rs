@@ -19,6 +19,7 @@ use xml::Document;
 
 mod modes;
 mod reasons;
+mod storage;
 
 test_data::needs_shared!(
     "needs ../shared: Pacemaker's scheduler cases",

@@ -150,34 +150,56 @@ impl Plan<'_> {
 
 /// Decides what the cluster should do, as of the time of `clock` (rule 3.1.1). `cib` is of the newest schema.
 pub fn plan<'a>(cib: &'a cib::Cib, clock: Clock, options: PlanOptions) -> Plan<'a> {
-    let mut amendments = mend::Amendments::default();
-    loop {
-        let mut model = state::build_amended(cib, clock, options.clone(), amendments);
-        let mut graph = schedule(&mut model);
-        if model.budget.is_spent() {
-            return given_up::plan(cib, clock, options, model);
-        }
-        let mut cuts = Vec::new();
-        match mend::mend(&mut model, &mut graph, &mut cuts) {
-            Some(more) => amendments = more,
-            None => return finished(model, graph, cuts),
-        }
+    match plan_from(state::build(cib, clock, options.clone()), clock, |_| {}) {
+        Ok(plan) => without_deferred(plan),
+        Err(spent) => given_up::plan(cib, clock, options, *spent),
     }
 }
 
-fn finished<'a>(mut model: Model<'a>, mut graph: transition::Graph, cuts: Vec<transition::Cut>) -> Plan<'a> {
+/// The same as [`plan`], for a caller that has built the model and has read or changed it. It includes deferred work.
+/// A plan can take several attempts, so `change` repeats the caller's changes on each new model.
+///
+/// # Errors
+/// The unfinished model, if the budget is spent.
+pub fn plan_from<'a>(
+    mut model: Model<'a>,
+    clock: Clock,
+    change: impl Fn(&mut Model<'a>),
+) -> Result<Plan<'a>, Box<Model<'a>>> {
+    loop {
+        let mut graph = schedule(&mut model);
+        if model.budget.is_spent() {
+            return Err(Box::new(model));
+        }
+        let mut cuts = Vec::new();
+        let Some(amendments) = mend::mend(&mut model, &mut graph, &mut cuts) else {
+            return Ok(finished(model, graph, cuts));
+        };
+        let (cib, options) = (model.cib, model.plan_options.clone());
+        // a model of a large cluster takes much memory
+        drop(model);
+        model = state::build_amended(cib, clock, options, amendments);
+        change(&mut model);
+    }
+}
+
+fn finished<'a>(mut model: Model<'a>, graph: transition::Graph, cuts: Vec<transition::Cut>) -> Plan<'a> {
     for cut in &cuts {
         model.notice(Severity::Warning, cut.to_string(), None);
     }
     if !cuts.is_empty() {
         actions::take_back(&mut model, cuts.iter().flat_map(|cut| cut.ids.iter().copied()));
     }
-    let deferred = Deferred::read(&model.cib.status);
-    if model.plan_options.mode == Mode::Cluster && !deferred.is_empty() {
-        let removed = deferred.remove_from(&mut graph, &Dependencies::of(&model));
-        actions::take_back(&mut model, removed.into_iter());
-    }
     Plan { graph, cuts, model }
+}
+
+fn without_deferred(mut plan: Plan<'_>) -> Plan<'_> {
+    let deferred = Deferred::read(&plan.model.cib.status);
+    if plan.model.plan_options.mode == Mode::Cluster && !deferred.is_empty() {
+        let removed = deferred.remove_from(&mut plan.graph, &Dependencies::of(&plan.model));
+        actions::take_back(&mut plan.model, removed.into_iter());
+    }
+    plan
 }
 
 /// Node attributes that mean something to the scheduler without being configured, and concern the whole node.

@@ -8,6 +8,7 @@ use cib::iso8601::Clock;
 use cib::rule::RuleInput;
 use cluster::fencing::devices::Devices;
 use scheduler::model::{Model, PlanOptions};
+use view::checkup::{self, Harm};
 use view::health;
 use view::preview::Trial;
 use view::why::{Cause, Facts};
@@ -30,6 +31,8 @@ pub struct Start {
     pub starting: BTreeSet<String>,
     /// Services of which something runs.
     pub running: BTreeSet<String>,
+    /// Mistakes in the configuration that damage data without any failure.
+    pub damage: Vec<String>,
     /// Why the results may not hold for the real cluster.
     pub doubts: Vec<String>,
     pub assumptions: Vec<String>,
@@ -38,7 +41,10 @@ pub struct Start {
 impl Start {
     #[must_use]
     pub fn verdict(&self) -> Verdict {
-        match (self.down.is_empty(), self.starting.is_empty() && self.doubts.is_empty()) {
+        match (
+            self.down.is_empty() && self.damage.is_empty(),
+            self.starting.is_empty() && self.doubts.is_empty(),
+        ) {
             (false, _) => Verdict::Fails,
             (true, false) => Verdict::Unknown,
             (true, true) => Verdict::Survives,
@@ -75,6 +81,16 @@ impl Start {
         self.starting = late.map(|it| it.top).filter(|id| !self.not_running.contains_key(id)).collect();
     }
 
+    /// Simulated agents have no disks, so they would start without their storage.
+    fn note_storage(&mut self, settled: &Cib, now: Clock) {
+        for advice in checkup::storage_hazards(settled, now) {
+            match advice.harm {
+                Some(Harm::Data(_)) => self.damage.push(advice.what),
+                _ => self.doubts.push(format!("{} (see 'systole doctor')", advice.what)),
+            }
+        }
+    }
+
     /// Without a status, a service may only be down for lack of what agents and ticket managers would set.
     fn excuse_missing_status(&mut self, model: &Model<'_>, document: &Document) {
         let mut missing = attributes::in_rules(document);
@@ -102,6 +118,7 @@ impl Rehearsal {
         let mut model = scheduler::state::build(&settled, now, PlanOptions::default());
         let mut start = Start::default();
         start.note_services(has_status.then_some(&present), &settled, now);
+        start.note_storage(&settled, now);
         if !has_status {
             start.excuse_missing_status(&model, &document);
         }

@@ -14,6 +14,7 @@ use super::placement::places;
 use super::{Advice, Remedy, Topic};
 use crate::preview::Trial;
 use crate::simulation::Injections;
+use crate::why::run::leaves;
 
 const STICKINESS: &str = "resource-stickiness";
 
@@ -45,7 +46,8 @@ fn preferences(model: &Model) -> BTreeMap<(ResourceId, NodeId), Score> {
     sums
 }
 
-/// Whoever has set a stickiness has decided whether the resource moves back. `model` is scheduled.
+/// Whoever has set a stickiness has decided whether the resource moves back, and a live migration interrupts nothing.
+/// `model` is scheduled.
 pub(super) fn moves_back(configuration: &Configuration, model: &Model, now: Clock) -> Vec<Advice> {
     let has_stickiness = BTreeSet::from_iter(
         model.resources.iter().filter(|it| it.1.meta.get(STICKINESS).is_some()).map(|it| model.root_of(it.0)),
@@ -68,17 +70,25 @@ pub(super) fn moves_back(configuration: &Configuration, model: &Model, now: Cloc
         trial.set_transient(&node.name, "standby", Some("on"));
         trial.settle();
         let without = Cib::from_document(trial.document()).0;
+        let mut trial = Trial::new(trial.document().clone(), now);
         trial.set_transient(&node.name, "standby", None);
         trial.settle();
         let with = Cib::from_document(trial.document()).0;
         let [without, with] = [&without, &with].map(|it| planned(it, now));
+        let migrated = trial.migrated();
         for (resource, score) in wishes {
             let id = &*model.resources[resource].configured_id;
             let (away, back) = (hosts(&without, id), hosts(&with, id));
             // between equal preferences, something else has moved it, such as a promotion score that an agent would change
             let mut left =
                 model.nodes.iter().filter(|it| away.contains(&*it.1.name) && !back.contains(&*it.1.name));
+            let is_live = || {
+                leaves(model, resource)
+                    .iter()
+                    .all(|it| migrated.contains(&*model.resources[*it].configured_id))
+            };
             if back.contains(&*node.name)
+                && !is_live()
                 && left.any(|it| preferences.get(&(resource, it.0)).is_none_or(|it| *it < score))
             {
                 scores.entry(id).and_modify(|it| *it = score.value().max(*it)).or_insert(score.value());

@@ -7,7 +7,7 @@ use cluster_types::fencing::devices::Devices;
 use cluster_types::fencing::race::Race;
 use cluster_types::fencing::{mixup, outlook};
 
-use super::{Advice, Remedy, Topic, has_priorities, has_priority_delay};
+use super::{Advice, Harm, Remedy, Topic, has_priorities, has_priority_delay};
 
 pub(super) fn advice(configuration: &Configuration, cib: &Cib, now: Clock) -> Vec<Advice> {
     let input = cib::rule::RuleInput::at(now.now);
@@ -19,14 +19,23 @@ pub(super) fn advice(configuration: &Configuration, cib: &Cib, now: Clock) -> Ve
         .filter(|_| !options.fencing_tie_breaker)
         .into_iter()
         .chain(only_bmc)
-        .chain(mixup::mixups(&devices.devices).iter().filter(|_| options.fencing_enabled).map(same_machine))
         .collect()
+}
+
+/// Fence devices of different nodes that point at one machine.
+pub(super) fn mixups(cib: &Cib, now: Clock) -> Vec<Advice> {
+    let devices = Devices::read(cib, &cib::rule::RuleInput::at(now.now));
+    mixup::mixups(&devices.devices).iter().map(same_machine).collect()
 }
 
 fn same_machine(it: &mixup::Mixup) -> Advice {
     let fix =
         "correct the address or plug with 'pcs stonith update', and then test the fencing of both nodes";
-    Advice::new(Topic::SameMachine, it.to_string(), Remedy::Steps(fix.to_owned())).of(&it.nodes[0].1)
+    let advice =
+        Advice::new(Topic::SameMachine, it.to_string(), Remedy::Steps(fix.to_owned())).of(&it.nodes[0].1);
+    // the configuration does not show which of the two is wrong
+    let nodes = it.nodes.iter().map(|(node, _)| node.to_string()).collect();
+    Advice { harm: Some(Harm::Fencing(nodes)), ..advice }
 }
 
 fn race(configuration: &Configuration, devices: &Devices) -> Option<Advice> {

@@ -2,7 +2,9 @@
 
 mod experiments;
 mod fencing;
+pub(crate) mod hazards;
 mod placement;
+mod stack;
 mod storage;
 mod trial;
 
@@ -14,6 +16,7 @@ use cluster_types::fencing::race::TIE_BREAKER;
 use xml::NodeId;
 
 use change::{Configuration, properties};
+pub use hazards::{Harm, storage_hazards};
 pub use trial::tried;
 
 use crate::why::Remedy;
@@ -27,11 +30,13 @@ pub struct Advice {
     pub fix: Remedy,
     /// The resource for which it can be accepted.
     pub resource: Option<String>,
+    /// With one, the finding is critical, and `status` does not say that the services can fail over.
+    pub harm: Option<Harm>,
 }
 
 impl Advice {
     pub fn new(topic: Topic, what: impl Into<String>, fix: Remedy) -> Advice {
-        Advice { topic, what: what.into(), fix, resource: None }
+        Advice { topic, what: what.into(), fix, resource: None, harm: None }
     }
 
     pub fn of(self, resource: &str) -> Advice {
@@ -61,6 +66,10 @@ pub enum Topic {
     MountBeforePromotion,
     WithoutDlm,
     LoneAddress,
+    DiskTwice,
+    AwayFromStorage,
+    BeforeStorage,
+    UnknownDevice,
 }
 
 impl Topic {
@@ -83,6 +92,10 @@ impl Topic {
             Topic::MountBeforePromotion => 39,
             Topic::WithoutDlm => 40,
             Topic::LoneAddress => 42,
+            Topic::DiskTwice => 70,
+            Topic::AwayFromStorage => 71,
+            Topic::BeforeStorage => 72,
+            Topic::UnknownDevice => 73,
         }
     }
 
@@ -117,23 +130,29 @@ impl Topic {
                 "the agent refuses to run, or does not update its promotion score in time"
             }
             Topic::MountBeforePromotion => {
-                "the mount fails if DRBD is still secondary, and the demotion if it is still mounted"
+                "its start fails if DRBD is still secondary, and the demotion if the device is still in use"
             }
             Topic::WithoutDlm => "GFS2 cannot be mounted without the lock manager",
             Topic::LoneAddress => {
                 "if the service is meant to answer on that address, clients do not reach it"
             }
+            Topic::DiskTwice => "two hosts that open it at the same time destroy its data",
+            Topic::AwayFromStorage => "on a node without its storage, it fails or uses the wrong data",
+            Topic::BeforeStorage => {
+                "its start fails if the storage is not ready, and the storage cannot stop while it is in use"
+            }
+            Topic::UnknownDevice => "the configuration does not show that, so this storage is not checked",
         }
     }
 
     /// Whether it may well be intended.
     pub fn is_note(self) -> bool {
-        matches!(self, Topic::OnlyBmc | Topic::LoneAddress)
+        matches!(self, Topic::OnlyBmc | Topic::LoneAddress | Topic::UnknownDevice)
     }
 
     /// Whether a service is in danger, and not only somebody's time.
     pub fn is_grave(self) -> bool {
-        matches!(self, Topic::SplitBrain | Topic::WatchdogWithoutQuorum | Topic::SameMachine)
+        matches!(self, Topic::SplitBrain | Topic::WatchdogWithoutQuorum)
     }
 }
 

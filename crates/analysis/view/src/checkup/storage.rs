@@ -1,10 +1,8 @@
-//! Mistakes around DRBD and cluster file systems.
-
-use std::collections::{BTreeMap, BTreeSet};
+//! Settings that DRBD and cluster file systems need. [`super::stack`] checks their constraints.
 
 use xml::NodeId;
 
-use super::{Advice, Remedy, Topic, constraints, primitives};
+use super::{Advice, Remedy, Topic, primitives};
 use change::Configuration;
 
 pub(super) fn advice(configuration: &Configuration) -> Vec<Advice> {
@@ -33,31 +31,10 @@ pub(super) fn advice(configuration: &Configuration) -> Vec<Advice> {
             );
         }
     }
-    let after_promotion = after_promotion(configuration, &clones, &|id| configuration.resource(id).map(top));
     let has_dlm = of_type("controld").chain(of_type("dlm")).chain(of_type("o2cb")).next().is_some();
     for it in of_type("Filesystem") {
         let (id, value) =
             (configuration.id(it), |name| configuration.parameter(it, name).unwrap_or_default());
-        if value("device").starts_with("/dev/drbd")
-            && !clones.is_empty()
-            && !after_promotion.contains(&top(it))
-        {
-            let then = configuration.id(top(it)).to_owned();
-            let fix = match clones[..] {
-                [clone] => Remedy::AfterPromotion(configuration.id(clone).to_owned(), then),
-                _ => {
-                    Remedy::Steps(format!("order the start of {then} after the promotion of its DRBD clone"))
-                }
-            };
-            found.push(
-                Advice::new(
-                    Topic::MountBeforePromotion,
-                    format!("{id} is not ordered after the promotion of DRBD"),
-                    fix,
-                )
-                .of(id),
-            );
-        }
         if value("fstype") == "gfs2" && !value("options").contains("lock_nolock") && !has_dlm {
             let fix = Remedy::Steps(
                 "add a clone of ocf:pacemaker:controld before it (docs/guides/gfs2.md)".to_owned(),
@@ -71,39 +48,6 @@ pub(super) fn advice(configuration: &Configuration) -> Vec<Advice> {
                 .of(id),
             );
         }
-    }
-    found
-}
-
-/// The outermost resources that come after the promotion of one of these clones, directly or not.
-fn after_promotion(
-    configuration: &Configuration,
-    clones: &[NodeId],
-    top: &dyn Fn(&str) -> Option<NodeId>,
-) -> BTreeSet<NodeId> {
-    let mut later: BTreeMap<NodeId, Vec<NodeId>> = BTreeMap::new();
-    for order in constraints(configuration, "rsc_order").into_iter().filter(|_| !clones.is_empty()) {
-        let value = |it, name| configuration.attribute(it, name);
-        let sets = configuration.children(order).into_iter();
-        let members = sets.flat_map(|set| {
-            configuration
-                .children(set)
-                .into_iter()
-                .map(move |it| (configuration.id(it), value(set, "action")))
-        });
-        let plain = [(value(order, "first"), value(order, "first-action")), (value(order, "then"), "")];
-        let chain = Vec::from_iter(
-            plain.into_iter().chain(members).filter_map(|(id, action)| Some((top(id)?, action))),
-        );
-        for (at, (first, action)) in chain.iter().enumerate() {
-            if *action == "promote" || !clones.contains(first) {
-                later.entry(*first).or_default().extend(chain[at + 1..].iter().map(|it| it.0));
-            }
-        }
-    }
-    let (mut found, mut open) = (BTreeSet::new(), clones.to_vec());
-    while let Some(next) = open.pop() {
-        open.extend(later.get(&next).into_iter().flatten().filter(|it| found.insert(**it)));
     }
     found
 }

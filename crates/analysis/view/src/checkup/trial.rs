@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use change::Configuration;
 use cib::iso8601::Clock;
 
-use super::{Advice, Remedy, Topic, experiments, fencing, placement};
-use crate::health::subjects::ACCEPTED;
+use super::{Advice, Remedy, Topic, experiments, fencing, hazards, placement};
+use crate::health::subjects::{ACCEPTED, Subjects};
 use crate::preview::Trial;
 use crate::why::Risk;
 
@@ -60,15 +60,30 @@ fn untried(configuration: &Configuration, now: Clock, is_wanted: &dyn Fn(Topic) 
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let mut all = super::advice(configuration, is_over);
     all.extend(fencing::advice(configuration, &cib, now));
-    let model = scheduler::plan(&cib, now, scheduler::model::PlanOptions::default()).model;
+    let mut model = scheduler::plan(&cib, now, scheduler::model::PlanOptions::default()).model;
     all.extend(placement::advice(&model));
+    if hazards::TOPICS.into_iter().any(is_wanted) {
+        let subjects = Subjects::of(&model);
+        all.extend(hazards::with_lesser(&mut model, &subjects, now));
+    }
     if is_wanted(Topic::MovesBack) {
         all.extend(experiments::moves_back(configuration, &model, now));
     }
     if is_wanted(Topic::ApartThoughOrdered) {
-        all.extend(experiments::apart_though_ordered(&model, now));
+        let mut apart = experiments::apart_though_ordered(&model, now);
+        apart.retain(|it| !all.iter().any(|other| includes(&other.fix, &it.fix)));
+        all.extend(apart);
     }
     all
+}
+
+/// Whether the fix for a resource's storage adds this colocation too.
+fn includes(fix: &Remedy, colocation: &Remedy) -> bool {
+    matches!(
+        (fix, colocation),
+        (Remedy::Follow { user, provider, colocate: true, .. }, Remedy::Colocate(dependent, primary))
+            if user == dependent && provider == primary
+    )
 }
 
 fn is_accepted(configuration: &Configuration, advice: &Advice) -> bool {
@@ -141,6 +156,8 @@ fn usual_risk(topic: Topic) -> Risk {
         | Topic::ApartThoughOrdered
         | Topic::OutweighedColocation
         | Topic::LoneAddress
+        | Topic::DiskTwice
+        | Topic::AwayFromStorage
         | Topic::WithoutDlm => Risk::Interrupts,
         Topic::FenceRace
         | Topic::OnlyBmc
@@ -151,6 +168,8 @@ fn usual_risk(topic: Topic) -> Risk {
         | Topic::ShortTimeout
         | Topic::MovesBack
         | Topic::DrbdWithoutNotify
+        | Topic::BeforeStorage
+        | Topic::UnknownDevice
         | Topic::MountBeforePromotion => Risk::Safe,
     }
 }

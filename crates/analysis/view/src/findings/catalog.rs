@@ -47,7 +47,11 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
         "A resource is not with a promoted instance, because its optional colocation is outweighed.",
     ),
     (38, &[Warning], "A DRBD clone lacks `notify=true`."),
-    (39, &[Warning], "A file system on DRBD is not ordered after its promotion."),
+    (
+        39,
+        &[Warning, Critical],
+        "A user of a DRBD device is not ordered after its promotion; critical if that defeats a failover.",
+    ),
     (40, &[Warning], "A GFS2 file system has no DLM."),
     (41, &[Warning], "The configuration has an invalid value or a probable typo."),
     (42, &[Note], "An address and a service run on different nodes, and nothing ties them together."),
@@ -94,4 +98,25 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     ),
     (68, &[Warning], "A replicated database cannot archive its WAL."),
     (69, &[Warning], "A failover of a replicated database can lose rows of a logical subscription."),
+    (
+        70,
+        &[Warning, Critical],
+        "Storage that only one host may open can be active on two nodes; a warning while it is stopped.",
+    ),
+    (
+        71,
+        &[Warning, Critical],
+        "A resource can run on a node without its storage; critical if it does now, or would after the loss of a host.",
+    ),
+    (
+        72,
+        &[Warning, Critical],
+        "A resource is not ordered after its storage; critical if that defeats a failover.",
+    ),
+    (
+        73,
+        &[Note],
+        "The configuration does not show which resource provides a device, or whether two nodes have the same disk.",
+    ),
+    (74, &[Warning], "The user of a service on shared storage has different numbers on two hosts."),
 ];

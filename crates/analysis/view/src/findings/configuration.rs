@@ -21,7 +21,7 @@ pub(super) fn findings(cluster: Cluster<'_>, local: &Local) -> Vec<Finding> {
 pub fn advice(configuration: &Configuration, now: Clock, is_wanted: impl Fn(Topic) -> bool) -> Vec<Finding> {
     let finding = |(it, risk): (Advice, Risk)| {
         let severity = match it.topic {
-            topic if topic.is_grave() => Severity::Critical,
+            topic if topic.is_grave() || it.harm.is_some() => Severity::Critical,
             topic if topic.is_note() => Severity::Note,
             _ => Severity::Warning,
         };
@@ -70,7 +70,15 @@ fn mistakes(cluster: Cluster<'_>, local: &Local) -> Vec<Finding> {
     let (document, now) = (&cluster.configuration.document, cluster.now.now);
     let errors = findings::findings(document, now).into_iter().filter(|it| it.is_error).map(|it| it.text);
     let typos = findings::typos(document, now);
-    let typos = typos.places().map(|(place, text)| format!("{place}: {text}"));
+    // the cluster does not ignore such an order, and a critical finding says what it does
+    let causes = cluster.health.problems.iter().chain(&cluster.health.failover_blocked).map(|it| &it.cause);
+    let in_cycles = Vec::from_iter(causes.flat_map(|cause| match cause {
+        Cause::OrderCycle { constraints, .. } if cluster.has_status => &constraints[..],
+        _ => &[],
+    }));
+    let is_in_cycle = |id: &str| in_cycles.iter().any(|it| *it == id);
+    let typos = typos.places().filter(|(place, _)| !place.id.as_deref().is_some_and(is_in_cycle));
+    let typos = typos.map(|(place, text)| format!("{place}: {text}"));
     let finding = |what: String| {
         let remedy = Remedy::Steps("crm_verify -LVV".to_owned());
         Finding::new(41, Severity::Warning, what, "the cluster ignores invalid configuration", remedy)

@@ -160,6 +160,8 @@ pub fn standalone(cluster: Cluster<'_>) -> impl Iterator<Item = Finding> {
 /// The most severe first. `live` is `None` without Systole's daemon.
 pub fn all(cluster: Cluster<'_>, live: Option<&api::Status>, local: &Local) -> Vec<Finding> {
     let mut found = present(cluster);
+    // the findings about the configuration have these, with their own numbers and a tested fix
+    found.retain(|it| !matches!(it.cause, Some(Cause::Misconfigured { .. })));
     services::try_remedies(cluster, &mut found);
     found.extend(fencing::interlock(cluster));
     found.extend(hosts::findings(live, local));

@@ -224,6 +224,7 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
         Cause::RunsTwice { resource: id, .. } | Cause::SeveralTimes { resource: id, .. } => {
             (resource(&id), Rank::SecondCopy)
         }
+        Cause::Misconfigured { is_damaging: true, text, .. } => (Subject::Other(text), Rank::SecondCopy),
         Cause::NoQuorum { .. } => (Subject::Quorum, Rank::Quorum),
         Cause::Stale { .. } => (Subject::Other(cause.short()), Rank::Stuck),
         Cause::NoFenceDevice { .. } => (Subject::Kind(NO_FENCING), Rank::Stuck),
@@ -250,6 +251,7 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
         Cause::Banned { constraint, .. }
         | Cause::Apart { constraint, .. }
         | Cause::Tied { constraint, .. } => (Subject::Constraint(constraint), Rank::Symptom),
+        Cause::OrderCycle { constraints, .. } => (Subject::Constraint(constraints.join(" ")), Rank::Failure),
         Cause::Capacity { resource, .. }
         | Cause::NotAllowed { resource, .. }
         | Cause::NoPromotionScore { resource, .. } => {

@@ -1,4 +1,4 @@
-//! What the hosts' reports and the present moment mean for the verdict.
+//! What the hosts' reports, mistakes in the configuration and the present moment mean for the verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,6 +6,7 @@ use api::{HostIssue, Impact};
 use scheduler::model::{Id, NodeId};
 use scheduler::state::find_node;
 
+use super::hazards::Hazards;
 use super::hosts::{Table, UNCHECKED, has_failures};
 use super::service::Service;
 use super::subjects::Subjects;
@@ -18,6 +19,7 @@ pub(super) struct Evidence {
     pub subjects: Subjects,
     /// `None` for a saved CIB.
     pub table: Option<Table>,
+    pub hazards: Hazards,
     /// By service and node: the issues of its own, and of what it has to run with, that may keep it from starting there.
     against: BTreeMap<usize, BTreeMap<String, Vec<Obstacle>>>,
     /// What leaves every failover open for the moment.
@@ -79,7 +81,8 @@ impl Evidence {
         }
         let transient =
             table.as_ref().map(|it| [transient(run), vitals::stale_hosts(it)].concat()).unwrap_or_default();
-        Evidence { subjects, table, against, transient }
+        let hazards = Hazards::of(run, &subjects);
+        Evidence { subjects, table, hazards, against, transient }
     }
 
     /// What speaks against a failover from `lost`, where the scheduler would choose `targets`.

@@ -18,7 +18,7 @@ use crate::why::search::{here, unmanaged};
 use crate::why::{Cause, ClusterWait, Obstacle, Readiness, mark_fenced};
 
 /// The limit on hosts × nodes × resources, which the cost of an assessment is proportional to.
-pub(super) const WORK_LIMIT: usize = 400_000;
+pub(crate) const WORK_LIMIT: usize = 400_000;
 
 /// Fills in [`Service::failover`]. It is unknown for the hosts that exceed `work_limit`.
 pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service], work_limit: usize) {
@@ -55,6 +55,7 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
         let common: Vec<Obstacle> = quorum(run, host, &survivors)
             .into_iter()
             .chain(fencing(run, evidence, host, &survivors))
+            .chain(evidence.hazards.of_host(&run.model.nodes[host].name))
             .map(here)
             .collect();
         for (index, (own, targets)) in indexes.into_iter().zip(own) {
@@ -73,7 +74,13 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
         let database = verdicts.get(&subjects[&*service.id]).cloned();
         let stale = super::storage::stale_copies(run, &service.instances);
         let waits = run.facts.waiting.iter().filter(|it| it.needs_administrator && it.names(&service.id));
-        let causes = standby.into_iter().chain(database).chain(stale).chain(waits.map(ClusterWait::cause));
+        let hazards = evidence.hazards.of_service(subjects[&*service.id]);
+        let causes = standby
+            .into_iter()
+            .chain(database)
+            .chain(stale)
+            .chain(hazards)
+            .chain(waits.map(ClusterWait::cause));
         let actual = Readiness::of(obstacles.into_iter().chain(causes.map(here)));
         service.failover =
             if service.bound_to.is_some() { Readiness::Bound(Box::new(actual)) } else { actual };
@@ -150,14 +157,9 @@ fn fencing(run: &Run<'_>, evidence: &Evidence, host: NodeId, survivors: &Survivo
 /// For each service, what keeps it down once the host has been fenced, and the nodes that would take it over.
 fn placement(run: &Run<'_>, host: NodeId, services: &[&Service]) -> Vec<(Vec<Obstacle>, BTreeSet<String>)> {
     let cib = without(run, host);
-    let mut model = Run::state(&cib, run.now);
+    let model = Run::state(&cib, run.now);
     let lost = find_node(&model, &run.model.nodes[host].name);
-    if let Some(lost) = lost {
-        // the scheduler would expect a remote node to reconnect
-        model.nodes[lost].standby = true;
-    }
-    let mut after = Run::from_state(model, run.now, run.facts);
-    after.lost = lost;
+    let after = Run::after_loss(model, run.now, run.facts, lost);
     let instances = service::instances(&after.model);
     let of_service = |service: &&Service| {
         let mut hosted = service.instances.iter().filter(|it| service::serves_on(run, **it) == Some(host));

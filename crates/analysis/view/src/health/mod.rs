@@ -13,6 +13,7 @@ mod excess;
 mod failover;
 pub mod files;
 mod findings;
+mod hazards;
 pub mod hosts;
 pub mod last_copy;
 mod names;
@@ -26,6 +27,7 @@ mod verdict;
 mod vitals;
 
 pub use excess::Excess;
+pub(crate) use failover::WORK_LIMIT;
 pub use findings::Finding;
 pub use service::{Service, State};
 pub use standby::{needs_peers, waits_for_standby};
@@ -218,6 +220,7 @@ fn of_run(mut run: Run<'_>) -> Health {
     let news =
         Vec::from_iter(outages.into_iter().filter(|it| problems.iter().all(|known| known.cause != it.cause)));
     problems.extend(news);
+    problems.extend(evidence.hazards.damage);
     problems.sort_by_key(|it| !it.cause.is_second_copy());
     let addresses = addresses::all(&mut run.model);
     let hosts = || run.model.nodes.values().filter(|node| !node.is_guest());

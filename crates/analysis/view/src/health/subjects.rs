@@ -75,6 +75,7 @@ fn ancestry<'m>(model: &'m Model, id: ResourceId) -> impl Iterator<Item = &'m Re
 pub struct Subjects {
     pub all: Vec<Subject>,
     hosts: Vec<BTreeSet<NodeId>>,
+    lasting: Vec<BTreeSet<NodeId>>,
     /// Those that have to run with each.
     dependents: Vec<BTreeSet<usize>>,
     bound: Vec<Option<NodeId>>,
@@ -112,19 +113,24 @@ impl Subjects {
         };
         let hosts = allowed(&|_| true, &dependents);
         let lasting = allowed(&|it| guard::is_permanent(model, it), &in_group);
-        let only = |(subject, hosts): (&Subject, BTreeSet<NodeId>)| {
+        let only = |(subject, hosts): (&Subject, &BTreeSet<NodeId>)| {
             let is_single = !model.resources[model.top_of(subject.instances[0])].promotable
                 && hosts.len() == 1
                 && nodes.len() > 1;
             hosts.first().copied().filter(|_| is_single)
         };
-        let bound = all.iter().zip(lasting).map(only).collect();
-        Subjects { all, hosts, dependents, bound }
+        let bound = all.iter().zip(&lasting).map(only).collect();
+        Subjects { all, hosts, lasting, dependents, bound }
     }
 
     /// The nodes that its location constraints allow now, and those of what it has to run with.
     pub fn hosts(&self, index: usize) -> &BTreeSet<NodeId> {
         &self.hosts[index]
+    }
+
+    /// The nodes that its permanent constraints allow.
+    pub fn lasting_hosts(&self, index: usize) -> &BTreeSet<NodeId> {
+        &self.lasting[index]
     }
 
     /// The only node that its permanent constraints allow.

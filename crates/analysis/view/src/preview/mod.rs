@@ -178,6 +178,12 @@ impl Trial {
         &self.document
     }
 
+    /// The resources that have moved by live migration so far.
+    pub fn migrated(&self) -> BTreeSet<&str> {
+        let arrivals = self.course.steps.iter().filter(|step| step.task == Task::MigrateFrom);
+        arrivals.filter_map(|step| step.resource.as_deref()).collect()
+    }
+
     /// Lets something happen to nodes, tickets or operations.
     ///
     /// # Errors

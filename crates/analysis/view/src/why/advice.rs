@@ -60,6 +60,7 @@ impl Cause {
                     trouble: FenceTrouble::Failed { .. } | FenceTrouble::Distrusted { .. }, ..
                 }
                 | Cause::FencingLoop { .. }
+                | Cause::Misconfigured { .. }
                 | Cause::Host { issue: api::HostIssue { impact: api::Impact::Outage, .. }, .. }
                 | Cause::Waiting { .. },
                 _,
@@ -110,7 +111,7 @@ impl Cause {
             Cause::QuorumUnknown => "run 'systole survive' to check this with corosync.conf".to_owned(),
             Cause::Waiting { advice, .. } => advice.clone(),
             Cause::Host { node, issue } => format!("on {node}: {}", crate::plain::plain(&issue.fix)),
-            Cause::Database { fix, .. } => crate::plain::plain(fix).into_owned(),
+            Cause::Database { fix, .. } | Cause::Misconfigured { fix, .. } => crate::plain::plain(fix).into_owned(),
             Cause::Bound { resource, .. } => format!(
                 "nothing to do if {resource} belongs to that host. Otherwise prepare another host first, and then change the constraints"
             ),
@@ -136,6 +137,12 @@ impl Cause {
             Cause::Unrunnable { constraint, unpromotable: None, .. } => {
                 let constraint = constraint.as_deref().unwrap_or("its order constraints");
                 format!("check the resources and actions in {constraint}")
+            }
+            Cause::OrderCycle { constraints, .. } if constraints.is_empty() => {
+                "no order constraint causes this: report it as a bug".to_owned()
+            }
+            Cause::OrderCycle { constraints, .. } if constraints.len() > 1 => {
+                format!("find out which of {} is wrong, and remove it with 'pcs constraint delete'", list(constraints))
             }
             Cause::NoOtherNode => "add a node that can run it".to_owned(),
             Cause::NotAssessed => "run 'systole why RESOURCE' to assess a single service".to_owned(),

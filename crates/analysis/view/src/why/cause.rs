@@ -168,6 +168,24 @@ pub enum Cause {
     InsideOwnGuest { resource: String, node: String },
     /// An order constraint waits for an action of several instances (`clone-min`, `require-all`), and too few can do it.
     UnmetOrder { resource: String, constraint: String },
+    /// The actions of `resources` wait for each other, because the order `constraints` contradict each other or a `group`.
+    OrderCycle {
+        constraints: Vec<String>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        group: Option<String>,
+        resources: Vec<String>,
+    },
+    /// A critical finding of `doctor` that would defeat a failover. `finding`: its number.
+    Misconfigured {
+        finding: u32,
+        /// It damages data without any failure.
+        #[serde(skip)]
+        is_damaging: bool,
+        #[serde(skip)]
+        text: String,
+        #[serde(skip)]
+        fix: String,
+    },
     /// No node satisfies all that the resource needs. `reasons`: the scheduler's, each with the nodes that it excludes.
     NoNode { resource: String, reasons: Vec<String> },
     /// The scheduler has planned `action`, which cannot run. `unpromotable`: the clone whose promotion it waits for, which lacks
@@ -361,6 +379,9 @@ impl Cause {
             Cause::Apart { constraint, .. }
             | Cause::Tied { constraint, .. }
             | Cause::UnmetOrder { constraint, .. } => Remedy::RemoveConstraint { constraint, ban: None },
+            Cause::OrderCycle { mut constraints, .. } => constraints
+                .pop()
+                .map_or(Remedy::Manual, |constraint| Remedy::RemoveConstraint { constraint, ban: None }),
             Cause::NotAllowed { resource, node, exclusive } => Remedy::Allow { resource, node, exclusive },
             Cause::Health { node, attributes } => Remedy::Health { node, attributes },
             Cause::NoPromotionScore { resource, node, attribute, .. } => {
@@ -396,6 +417,7 @@ impl Cause {
             | Cause::Stale { .. }
             | Cause::StaleCopy { .. }
             | Cause::PromotedLater { .. }
+            | Cause::Misconfigured { .. }
             | Cause::NoNode { .. }
             | Cause::Unrunnable { .. }
             | Cause::Unexplained { .. } => Remedy::Manual,

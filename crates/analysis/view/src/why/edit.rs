@@ -21,16 +21,30 @@ impl Target for Configuration {
                 "rsc_colocation",
                 &[("rsc", dependent), ("with-rsc", primary), ("score", "INFINITY")],
             ),
-            Remedy::AfterPromotion(first, then) => {
-                constraint(
-                    "rsc_order",
-                    &[
-                        ("then", then),
-                        ("then-action", "start"),
-                        ("first", first),
-                        ("first-action", "promote"),
-                    ],
-                );
+            Remedy::Follow { user, provider, promoted, colocate, order } => {
+                let (role, action) = if *promoted { ("Promoted", "promote") } else { ("Started", "start") };
+                if *colocate {
+                    constraint(
+                        "rsc_colocation",
+                        &[
+                            ("rsc", user),
+                            ("with-rsc", provider),
+                            ("with-rsc-role", role),
+                            ("score", "INFINITY"),
+                        ],
+                    );
+                }
+                if *order {
+                    constraint(
+                        "rsc_order",
+                        &[
+                            ("then", user),
+                            ("then-action", "start"),
+                            ("first", provider),
+                            ("first-action", action),
+                        ],
+                    );
+                }
             }
             Remedy::Option { name, value } => {
                 let section = configuration.section_or_new("crm_config");

@@ -68,6 +68,8 @@ impl Cause {
             | Cause::FencingLoop { .. }
             | Cause::RunsTwice { .. }
             | Cause::StaleCopy { .. }
+            | Cause::OrderCycle { .. }
+            | Cause::Misconfigured { .. }
             | Cause::NoFenceDevice { .. }
             | Cause::NoQuorum { .. }
             | Cause::Health { .. } => true,
@@ -112,8 +114,12 @@ impl Cause {
 
     /// A copy runs that should not.
     pub fn is_second_copy(&self) -> bool {
-        matches!(self, Cause::RunsTwice { .. } | Cause::SeveralTimes { .. })
-            || self.issue_kind() == Some("running")
+        matches!(
+            self,
+            Cause::RunsTwice { .. }
+                | Cause::SeveralTimes { .. }
+                | Cause::Misconfigured { is_damaging: true, .. }
+        ) || self.issue_kind() == Some("running")
     }
 
     /// Of an issue that a host has found.

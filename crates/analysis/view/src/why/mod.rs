@@ -8,6 +8,7 @@
 mod advice;
 mod cause;
 mod change;
+mod cycles;
 mod edit;
 mod explain;
 mod facts;

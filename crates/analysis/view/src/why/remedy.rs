@@ -72,8 +72,14 @@ pub enum Remedy {
     },
     /// The dependent resource and its primary.
     Colocate(String, String),
-    /// The second starts after the promotion of the first.
-    AfterPromotion(String, String),
+    /// Makes `user` run with `provider`, start after it, or both. `promoted`: with its promoted role, and after its promotion.
+    Follow {
+        user: String,
+        provider: String,
+        promoted: bool,
+        colocate: bool,
+        order: bool,
+    },
     AddFenceDevice,
     Option {
         name: String,
@@ -241,8 +247,13 @@ impl Remedy {
             Remedy::Colocate(dependent, primary) => {
                 format!("pcs constraint colocation add {dependent} with {primary}")
             }
-            Remedy::AfterPromotion(first, then) => {
-                format!("pcs constraint order promote {first} then start {then}")
+            Remedy::Follow { user, provider, promoted, colocate, order } => {
+                let (role, action) = if *promoted { ("Promoted ", "promote") } else { ("", "start") };
+                let commands = [
+                    colocate.then(|| format!("pcs constraint colocation add {user} with {role}{provider}")),
+                    order.then(|| format!("pcs constraint order {action} {provider} then start {user}")),
+                ];
+                Vec::from_iter(commands.into_iter().flatten()).join("; ")
             }
             Remedy::Wait => cluster_types::FOLLOW.to_owned(),
             Remedy::Manual => "see docs/operate/troubleshooting.md".to_owned(),

@@ -11,6 +11,7 @@ use scheduler::model::{
     ResourceId,
 };
 
+use super::cycles::Cycles;
 use super::search::{Search, shortfall};
 use super::{Cause, Facts, Obstacle};
 use crate::health::storage::Storage;
@@ -36,6 +37,7 @@ pub(crate) struct Run<'c> {
     /// Positions of the contributions to each resource's scores.
     contributions: BTreeMap<ResourceId, Vec<usize>>,
     pub causes: BTreeMap<ActionId, Vec<Reason>>,
+    pub cycles: Cycles,
     pub without: Without<'c>,
     pub storage: Storage,
     /// The resources that maintain a node attribute, by its name.
@@ -52,7 +54,19 @@ impl<'c> Run<'c> {
         scheduler::state::build(cib, now, PlanOptions { record_reasons: true, ..PlanOptions::default() })
     }
 
-    pub fn from_state(mut model: Model<'c>, now: Clock, facts: &'c Facts) -> Run<'c> {
+    pub fn from_state(model: Model<'c>, now: Clock, facts: &'c Facts) -> Run<'c> {
+        Run::after_loss(model, now, facts, None)
+    }
+
+    /// `lost` is fenced in this model, and is assumed to stay away.
+    pub fn after_loss(mut model: Model<'c>, now: Clock, facts: &'c Facts, lost: Option<NodeId>) -> Run<'c> {
+        // the scheduler would expect a remote node to reconnect
+        let keep_out = |model: &mut Model<'c>| {
+            if let Some(node) = lost {
+                model.nodes[node].standby = true;
+            }
+        };
+        keep_out(&mut model);
         let cib = model.cib;
         let state = |it: &Resource| (it.current_role, it.active_on.clone());
         let before = model.resources.values().map(state).collect();
@@ -60,7 +74,11 @@ impl<'c> Run<'c> {
         let fail_counts = crate::status::monitor::fail_counts(&mut model);
         let storage = Storage::of(&mut model);
         let writers = super::search::attributes::writers(&mut model);
-        let graph = scheduler::schedule(&mut model);
+        let (model, graph, cuts) = match scheduler::plan_from(model, now, keep_out) {
+            Ok(plan) => (plan.model, plan.graph, plan.cuts),
+            Err(unfinished) => (*unfinished, transition::Graph::default(), Vec::new()),
+        };
+        let cycles = Cycles::of(&model, &cuts);
         let mut contributions: BTreeMap<ResourceId, Vec<usize>> = BTreeMap::new();
         for (position, part) in model.reasons.contributions.iter().enumerate() {
             contributions.entry(part.resource).or_default().push(position);
@@ -79,10 +97,11 @@ impl<'c> Run<'c> {
             fail_counts,
             before,
             working,
-            lost: None,
+            lost,
             known: RefCell::default(),
             contributions,
             causes,
+            cycles,
             without,
             storage,
             writers,

@@ -84,6 +84,7 @@ fn cause(it: &Cause) -> String {
         | Cause::Waiting { .. }
         | Cause::Host { .. }
         | Cause::Database { .. }
+        | Cause::Misconfigured { .. }
         | Cause::FenceRace
         | Cause::Probing { .. }
         | Cause::BeingFenced { .. }
@@ -131,6 +132,9 @@ fn cause(it: &Cause) -> String {
             format!(
                 "order constraint {constraint} makes {resource} wait for an action that too few instances can run"
             )
+        }
+        Cause::OrderCycle { resources, .. } => {
+            format!("{}, so the actions of {} wait for each other", short(it), list(resources))
         }
         Cause::NoNode { resource, reasons } => {
             format!("no node is left for {resource}: {}", reasons.join("; "))
@@ -398,17 +402,30 @@ fn short(it: &Cause) -> String {
         Cause::LastVote { .. } => "quorum would be lost with one more node".to_owned(),
         Cause::QuorumUnknown => "quorum without a node depends on Corosync's settings".to_owned(),
         Cause::UnmetOrder { constraint, .. } => format!("order {constraint} cannot be met"),
+        Cause::OrderCycle { constraints, group, .. } => contradiction(constraints, group.as_deref()),
         Cause::NoNode { .. } => "no node satisfies its constraints".to_owned(),
         Cause::Unrunnable { unpromotable: Some(clone), .. } => format!("{clone} is not promotable"),
         Cause::Unrunnable { waits_for: Some(first), .. } => format!("waits for the {first}"),
         Cause::Unrunnable { action, .. } => format!("the {action} cannot run"),
         Cause::NoStandby { .. } => "no standby in sync, commits may be blocked".to_owned(),
-        Cause::Database { text, .. } => crate::plain::plain(text).into_owned(),
+        Cause::Database { text, .. } | Cause::Misconfigured { text, .. } => {
+            crate::plain::plain(text).into_owned()
+        }
         Cause::NoOtherNode => "no other node can take over".to_owned(),
         Cause::NotAssessed => "the cluster is too large to check the loss of every host".to_owned(),
         Cause::Unsupported { feature_set } => format!("unsupported feature set {feature_set}"),
         Cause::Waiting { text, .. } => text.clone(),
         Cause::Unexplained { resource } => format!("{resource} is down for an unknown reason"),
+    }
+}
+
+fn contradiction(constraints: &[String], group: Option<&str>) -> String {
+    match (constraints, group) {
+        ([], _) => "the plan has a cycle".to_owned(),
+        ([one], Some(group)) => format!("the order {one} contradicts the group {group}"),
+        ([one], None) => format!("the order {one} forms a cycle"),
+        (all, Some(group)) => format!("the orders {} contradict the group {group}", list(all)),
+        (all, None) => format!("the orders {} contradict each other", list(all)),
     }
 }
 

@@ -32,11 +32,14 @@ pub fn print(start: &Start, results: Vec<String>, verdict: Verdict, summary: Str
         true => format!("{id} IS DOWN before any failure: {why}"),
         false => format!("{id} is not running, and is not tested: {why}"),
     });
-    let head = idle.chain(doubts(start).into_iter().map(|text| format!("UNKNOWN: {text}"))).collect();
+    let damage = start.damage.iter().map(|text| format!("DATA IS IN DANGER before any failure: {text}"));
+    let head =
+        damage.chain(idle).chain(doubts(start).into_iter().map(|text| format!("UNKNOWN: {text}"))).collect();
     let assumed = start.assumptions.iter().map(|text| format!("Assumed: {text}")).collect();
     let before = match (start.verdict(), start.down.len()) {
         (Verdict::Survives, _) => String::new(),
         (Verdict::Unknown, _) => " The starting state is uncertain.".to_owned(),
+        (Verdict::Fails, 0) => " Data is in danger already.".to_owned(),
         (Verdict::Fails, 1) => " 1 service is down already.".to_owned(),
         (Verdict::Fails, count) => format!(" {count} services are down already."),
     };
@@ -76,13 +79,17 @@ pub fn interruption(it: &Outage) -> String {
 }
 
 pub fn start_as_json(start: &Start, verdict: Verdict) -> Value {
-    json!({
+    let mut value = json!({
         "verdict": name(verdict),
         "assumed": start.assumptions,
         "not_running": start.not_running,
         "down": start.down,
         "unknown": doubts(start),
-    })
+    });
+    if !start.damage.is_empty() {
+        value["data_in_danger"] = json!(start.damage);
+    }
+    value
 }
 
 pub fn as_json(outcome: &Outcome) -> Value {

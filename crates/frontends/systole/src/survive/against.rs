@@ -58,6 +58,9 @@ impl Changes {
                 false => self.worse.push(format!("{id} is down before any failure: {why}")),
             }
         }
+        self.worse.extend(after.damage.iter().filter(|it| !before.damage.contains(it)).cloned());
+        let ended = before.damage.iter().filter(|it| !after.damage.contains(it));
+        self.better.extend(ended.map(|it| format!("no longer true: {it}")));
         let fixed = before.down.iter().filter(|id| runs(after, id));
         self.better.extend(fixed.map(|id| format!("{id} runs again")));
         self.stopped = before

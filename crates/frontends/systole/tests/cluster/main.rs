@@ -28,5 +28,6 @@ mod restore;
 mod secrets;
 mod sources;
 mod ssh;
+mod storage;
 mod waits;
 mod writes;

@@ -10,10 +10,10 @@ const BASE: &str =
     "node 1: node1\nnode 2: node2\nprimitive pdu stonith:fence_x params pcmk_host_list=\"node1 node2\"";
 
 /// A saved cluster of two nodes that has started what this text in the crm language defines.
-struct Saved(Tools);
+pub struct Saved(Tools);
 
 impl Saved {
-    fn new(delay: &str, text: &str) -> Saved {
+    pub fn new(delay: &str, text: &str) -> Saved {
         let saved = Saved(Tools::new());
         let text = text.replace("DUMMY", "ocf:pacemaker:Dummy op monitor interval=10").replace("; ", "\n");
         saved.0.write("text", &format!("{BASE} {delay}\n{text}\n"));
@@ -23,7 +23,7 @@ impl Saved {
         saved
     }
 
-    fn run(&self, line: &str) -> Answer {
+    pub fn run(&self, line: &str) -> Answer {
         let program = concat!(env!("CARGO_BIN_EXE_systole"), " ");
         answer(self.0.command(&format!("export CIB_file=cib.xml; {}", line.replace("systole ", program))))
     }
@@ -38,7 +38,7 @@ impl Saved {
     }
 }
 
-const DELAY: &str = "pcmk_delay_max=15s";
+pub const DELAY: &str = "pcmk_delay_max=15s";
 
 const DRBD: &str =
     "primitive disk ocf:linbit:drbd op monitor interval=10 op monitor interval=11 role=Promoted";
@@ -58,7 +58,8 @@ fn each_printed_command_cures_its_finding() {
         (
             39,
             format!(
-                "{DRBD}; clone disks disk meta promotable=true notify=true target-role=Stopped; {mount} meta target-role=Stopped"
+                "{DRBD}; clone disks disk meta promotable=true notify=true target-role=Stopped; {mount} meta target-role=Stopped; \
+                 colocation c inf: fs disks:Promoted"
             ),
         ),
         (42, "primitive a DUMMY; primitive ip IPaddr2 params ip=192.0.2.1 op monitor interval=10".to_owned()),
