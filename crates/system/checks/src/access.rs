@@ -22,7 +22,7 @@ const ENTER: u32 = 1;
 pub(crate) struct Context {
     /// The unit's full name, also for an alias.
     pub name: String,
-    user: Option<String>,
+    pub user: Option<String>,
     writable: Vec<String>,
     /// systemd reads these itself.
     environment_files: Vec<String>,

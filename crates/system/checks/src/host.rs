@@ -115,6 +115,7 @@ impl Host {
             Kind::MountPoint => self.mount_point(need),
             Kind::Boot => units::at_boot(subject),
             Kind::Readable | Kind::Writable => self.access(need),
+            Kind::Owner => crate::owners::check(need),
             Kind::Link | Kind::Provides | Kind::Test => Found::default(),
         }
     }

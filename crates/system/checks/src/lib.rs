@@ -12,6 +12,7 @@ mod host;
 mod joining;
 mod needs;
 mod network;
+mod owners;
 mod ports;
 pub mod sandbox;
 mod searches;
@@ -27,7 +28,7 @@ use std::time::Duration;
 
 use api::{ComparedItem, HostIssue, Impact};
 use serde::{Deserialize, Serialize};
-use view::health::hosts::{DRBD_FENCING, DRBD_UNFENCING, PULLED_IN, SKIPPED_TEST, STOP_RISK, note};
+use view::health::hosts::{DRBD_FENCING, DRBD_UNFENCING, OWNER, PULLED_IN, SKIPPED_TEST, STOP_RISK, note};
 
 use host::Host;
 pub use joining::exclusive_units;
@@ -153,6 +154,9 @@ pub async fn run(input: Input) -> Result<Output, String> {
     if hanging.is_empty() {
         for it in &mut wanted.resources {
             it.needs.extend(access::needs(it.needs.iter().map(|need| (need, &results[need]))));
+            if it.uses_storage {
+                it.needs.extend(owners::needs(it.needs.iter().map(|need| (need, &results[need]))));
+            }
         }
         let added = wanted.resources.iter().flat_map(|it| &it.needs).filter(|it| !results.contains_key(it));
         let more;
@@ -211,11 +215,14 @@ pub async fn run(input: Input) -> Result<Output, String> {
         let is_of_handler =
             |it: &mut HostIssue| [DRBD_FENCING, DRBD_UNFENCING, SKIPPED_TEST].contains(&&*it.kind);
         risks.extend(found.issues.extract_if(.., is_of_handler));
+        // without these, the stored fingerprints of earlier releases stay valid
+        let owners = Vec::from_iter(found.items.extract_if(.., |it| it.0.kind == OWNER));
         let mut stable = found.clone();
         stable.items.iter_mut().for_each(|(_, digests)| digests.truncate(config::STABLE_DIGESTS));
         let state = format!("{}{stable:?}{}{}", it.definition, files.digest, files.directories);
         let fingerprint = format!("{FINGERPRINT_VERSION}{}", hex::encode(config::digest(state.as_bytes())));
         found.issues.extend(risks);
+        found.items.extend(owners);
         let is_partial = files.untested.contains(view::health::files::TIMED_OUT);
         found.issues.extend(files.untested.into_iter().map(|text| note(SKIPPED_TEST, "", text, "")));
         Checked {

@@ -81,6 +81,8 @@ pub(crate) struct Resource {
     pub needs: Vec<Need>,
     /// An anonymous clone without promotion, which a start at boot cannot double.
     pub runs_everywhere: bool,
+    /// It has to run with a file system that the cluster mounts.
+    pub uses_storage: bool,
     pub call: Option<Call>,
     pub tests: Vec<Test>,
     pub seeds: Seeds,
@@ -112,6 +114,7 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
     let mut wanted =
         Wanted { nodes: model.nodes.values().map(|it| it.name.to_string()).collect(), ..Wanted::default() };
     let (mut rows, mut providers) = (BTreeMap::new(), BTreeSet::new());
+    let mut mounts = BTreeSet::new();
     let is_remote = node.is_some_and(|it| model.nodes[it].is_pacemaker_remote());
     let all = subjects::list(&model);
     for (index, subject) in all.iter().enumerate() {
@@ -122,6 +125,7 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
             .map(|it| it.kind.trim_end_matches(".service").to_owned());
         if let Some(directory) = kind.as_deref().and_then(platform::unit::mount_point) {
             providers.insert(index);
+            mounts.insert(index);
             wanted.storage.insert(directory);
         }
         values.extend(name_parts(&kind.unwrap_or_default()));
@@ -142,7 +146,8 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
             }
             match row.kind {
                 Kind::MountPoint | Kind::Link if text.starts_with('/') && text != "/" => {
-                    _ = wanted.storage.insert(text.clone().into())
+                    mounts.insert(index);
+                    wanted.storage.insert(text.clone().into());
                 }
                 Kind::Provides => _ = wanted.provided.insert(text.clone()),
                 Kind::Network => _ = wanted.floating.insert(text.clone()),
@@ -181,6 +186,7 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
             },
             accepted: subjects::accepted(&model, id).map(str::to_owned).collect(),
             is_allowed: false,
+            uses_storage: false,
             unit: unit.map(|it| it.0),
             runs_everywhere: top.is_clone() && !top.promotable && !top.unique,
             definition: subjects::definition(&mut model, subject.checked),
@@ -191,6 +197,9 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
     }
     if cib.configuration.constraints.iter().any(|it| matches!(it, cib::config::Constraint::Colocation(_))) {
         wanted.units.values_mut().for_each(|it| it.top = None);
+    }
+    for index in users_of(cib, input, mounts) {
+        wanted.resources[index].uses_storage = true;
     }
     if !is_remote {
         wanted.alerts =
@@ -220,6 +229,18 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
         }
     }
     wanted
+}
+
+/// The indexes of the resources that have to run with one of these mounts.
+fn users_of(cib: &Cib, input: &Input, mounts: BTreeSet<usize>) -> BTreeSet<usize> {
+    if mounts.is_empty() {
+        return mounts;
+    }
+    let mut model = state::build(cib, Zone::UTC.at(input.now).into(), PlanOptions::default());
+    scheduler::constraints::unpack(&mut model);
+    // it also adds the colocations within groups
+    scheduler::ordering::implicit::create(&mut model);
+    Subjects::of(&model).with_dependents(mounts)
 }
 
 /// The paths that the resource's meta attributes name.

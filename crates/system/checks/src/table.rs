@@ -22,6 +22,8 @@ pub enum Kind {
     Readable,
     /// The name of a DRBD resource, whose handlers are checked; no row names it.
     Drbd,
+    /// A user whose numbers must be equal on all hosts; no row names it.
+    Owner,
     Program,
     User,
     Group,
@@ -46,11 +48,12 @@ pub enum Kind {
     Test,
 }
 
-const KINDS: [(&str, Kind); 19] = [
+const KINDS: [(&str, Kind); 20] = [
     ("agent", Kind::Agent),
     ("alert", Kind::Alert),
     ("readable", Kind::Readable),
     ("drbd", Kind::Drbd),
+    (view::health::hosts::OWNER, Kind::Owner),
     ("program", Kind::Program),
     ("user", Kind::User),
     ("group", Kind::Group),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use api::{ComparedItem, HostChecks, HostIssue, Impact, Listener, ResourceChecks};
 
 use super::files::is_same;
-use super::hosts::missing;
+use super::hosts::{OWNER, missing, other_owner};
 
 /// The differences in the files that the table of the host checks names.
 pub(super) struct Differences {
@@ -86,6 +86,11 @@ fn covers(pattern: &ComparedItem, file: &ComparedItem) -> bool {
 fn compare(it: &ComparedItem, other: &ComparedItem, active_node: &str, is_same: Rule) -> Option<HostIssue> {
     let text = match (it.missing, other.missing) {
         _ if is_same(&it.versions, &other.versions) => return None,
+        _ if it.kind == OWNER => {
+            // a host that has just joined has no versions yet
+            let is_known = !it.versions.is_empty() && !other.versions.is_empty();
+            return is_known.then(|| other_owner(&it.subject, active_node));
+        }
         (true, false) => return Some(missing(&it.kind, &it.subject, Impact::Doubt)),
         _ if it.versions.is_empty() => return None,
         (false, true) => format!("{} exists, but not on {active_node}", it.subject),

@@ -148,6 +148,20 @@ pub fn local_data(unit: &str, directory: &str) -> HostIssue {
     HostIssue::new("local-data", directory, Impact::Risk, text, fix)
 }
 
+/// The kind of item and issue for the numbers of a user who owns data on shared storage.
+pub const OWNER: &str = "owner";
+
+/// The issue for a user whose numbers differ from those on the active node.
+pub(super) fn other_owner(user: &str, active_node: &str) -> HostIssue {
+    let text = format!("the user {user} has another uid or gid than on {active_node}");
+    let fix = format!(
+        "compare 'id {}' with {active_node}. Give the user those numbers with usermod and groupmod, and then correct the \
+         owner of its local files",
+        api::shell_word(user)
+    );
+    HostIssue::new(OWNER, user, Impact::Doubt, text, fix)
+}
+
 pub const PULLED_IN: &str = "pulled-in";
 
 /// The issue for a unit that a service starts, and that is not a resource. Both names lack `.service`.

@@ -34,6 +34,23 @@ pub fn checked(issues: &[HostIssue], version: u32) -> Case {
     case
 }
 
+#[test]
+fn a_user_with_other_numbers_is_named() {
+    for (version, can_fail_over) in [(1, Some(true)), (2, None)] {
+        let mut case = checked(&[], version);
+        for host in &mut case.facts.hosts.as_mut().unwrap().hosts {
+            let item = &mut host.resources[0].items[0];
+            (item.kind, item.subject) = ("owner".to_owned(), "mysql".to_owned());
+        }
+        assert_eq!(case.health().can_fail_over(), can_fail_over);
+        let is_named = |it: &view::findings::Problem| {
+            it.root.number == 74
+                && it.root.what == "on node2, the user mysql has another uid or gid than on node1"
+        };
+        assert_eq!(case.problems().iter().any(is_named), version == 2);
+    }
+}
+
 fn issue(impact: Impact) -> HostIssue {
     HostIssue::new("program", "/bin/a", impact, "it is odd", "fix it")
 }
