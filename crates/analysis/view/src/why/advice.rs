@@ -68,6 +68,7 @@ impl Cause {
             (
                 Cause::StopAll
                 | Cause::FenceRace
+                | Cause::Unrunnable { unpromotable: None, .. }
                 | Cause::NoQuorum { .. }
                 | Cause::Node { state: NodeTrouble::Joining | NodeTrouble::Rolling, .. },
                 _,

@@ -378,6 +378,7 @@ impl Cause {
             }
             Cause::Apart { constraint, .. }
             | Cause::Tied { constraint, .. }
+            | Cause::Unrunnable { constraint: Some(constraint), .. }
             | Cause::UnmetOrder { constraint, .. } => Remedy::RemoveConstraint { constraint, ban: None },
             Cause::OrderCycle { mut constraints, .. } => constraints
                 .pop()

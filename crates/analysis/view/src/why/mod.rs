@@ -8,7 +8,7 @@
 mod advice;
 mod cause;
 mod change;
-mod cycles;
+mod cuts;
 mod edit;
 mod explain;
 mod facts;

@@ -11,7 +11,7 @@ use scheduler::model::{
     ResourceId,
 };
 
-use super::cycles::Cycles;
+use super::cuts::Cuts;
 use super::search::{Search, shortfall};
 use super::{Cause, Facts, Obstacle};
 use crate::health::storage::Storage;
@@ -37,7 +37,7 @@ pub(crate) struct Run<'c> {
     /// Positions of the contributions to each resource's scores.
     contributions: BTreeMap<ResourceId, Vec<usize>>,
     pub causes: BTreeMap<ActionId, Vec<Reason>>,
-    pub cycles: Cycles,
+    pub cuts: Cuts,
     pub without: Without<'c>,
     pub storage: Storage,
     /// The resources that maintain a node attribute, by its name.
@@ -78,7 +78,7 @@ impl<'c> Run<'c> {
             Ok(plan) => (plan.model, plan.graph, plan.cuts),
             Err(unfinished) => (*unfinished, transition::Graph::default(), Vec::new()),
         };
-        let cycles = Cycles::of(&model, &cuts);
+        let cuts = Cuts::of(&model, &cuts);
         let mut contributions: BTreeMap<ResourceId, Vec<usize>> = BTreeMap::new();
         for (position, part) in model.reasons.contributions.iter().enumerate() {
             contributions.entry(part.resource).or_default().push(position);
@@ -101,7 +101,7 @@ impl<'c> Run<'c> {
             known: RefCell::default(),
             contributions,
             causes,
-            cycles,
+            cuts,
             without,
             storage,
             writers,

@@ -110,8 +110,8 @@ impl Search<'_, '_> {
 
     /// What of the action itself makes it impossible.
     fn own_reason(&mut self, leaf: ResourceId, id: ActionId, constraint: Option<u32>) -> Vec<Obstacle> {
-        if let Some(cycle) = self.run.cycles.holding(id) {
-            return vec![here(cycle.clone())];
+        if let Some(cause) = self.run.cuts.holding(id) {
+            return vec![here(cause.clone())];
         }
         let action = &self.model.actions[id];
         if self.run.causes.get(&id).is_some_and(|causes| causes.contains(&Reason::NoQuorum)) {

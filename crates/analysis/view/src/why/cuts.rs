@@ -1,37 +1,46 @@
-//! Actions that the scheduler has taken out of its plan because they wait for each other, and the constraints that make them.
+//! Actions that the scheduler has taken out of its plan because they would wait for ever, and the constraints that make them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use scheduler::model::{ActionId, Cause as Reason, Model, Name};
 use transition::{Cut, Violation};
 
-use super::Cause;
+use super::{Cause, reasons};
 
 #[derive(Debug, Default)]
-pub(crate) struct Cycles {
+pub(crate) struct Cuts {
     causes: Vec<Cause>,
-    /// The actions of each cycle and all that wait for them, with the index of their cause.
+    /// The actions that each cut has removed, with the index of their cause.
     actions: BTreeMap<ActionId, usize>,
 }
 
-impl Cycles {
+impl Cuts {
     /// `model` has its reasons recorded.
-    pub fn of(model: &Model<'_>, cuts: &[Cut]) -> Cycles {
-        let mut found = Cycles::default();
+    pub fn of(model: &Model<'_>, cuts: &[Cut]) -> Cuts {
+        let mut found = Cuts::default();
         let mut by_key: BTreeMap<&Name, Vec<ActionId>> = BTreeMap::new();
         cuts.iter()
             .flat_map(removed)
             .for_each(|id| by_key.entry(&model.actions[id].key).or_default().push(id));
         for cut in cuts {
-            let Violation::Cycle { keys } = &cut.violation else { continue };
-            let steps = Vec::from_iter(keys.iter().filter_map(|key| by_key.get(key)).map(Vec::as_slice));
+            let cause = match &cut.violation {
+                Violation::Cycle { keys } => {
+                    let steps = keys.iter().filter_map(|key| by_key.get(key)).map(Vec::as_slice);
+                    Some(cycle(model, &Vec::from_iter(steps)))
+                }
+                Violation::MissingTrigger { key, trigger } => {
+                    by_key.get(key).into_iter().flatten().find_map(|id| missing_input(model, *id, trigger))
+                }
+                _ => None,
+            };
+            let Some(cause) = cause else { continue };
             found.actions.extend(removed(cut).map(|id| (id, found.causes.len())));
-            found.causes.push(cause(model, &steps));
+            found.causes.push(cause);
         }
         found
     }
 
-    /// A [`Cause::OrderCycle`], if that is why the action never runs.
+    /// Why the action never runs, if it was taken out for that reason.
     pub fn holding(&self, action: ActionId) -> Option<&Cause> {
         self.actions.get(&action).map(|index| &self.causes[*index])
     }
@@ -41,8 +50,24 @@ fn removed(cut: &Cut) -> impl Iterator<Item = ActionId> {
     cut.ids.iter().copied().filter_map(ActionId::from_number)
 }
 
+/// `then` waits for the action with the key `trigger`, which is not in the plan.
+fn missing_input(model: &Model<'_>, then: ActionId, trigger: &Name) -> Option<Cause> {
+    let mut inputs = model.actions[then].inputs.iter().map(|it| it.action);
+    let first = inputs.find(|id| model.actions[*id].key == *trigger)?;
+    let constraint = match model.reasons.of_relation(first, then) {
+        Some(Reason::Order(index)) => model.cib.configuration.constraints.get(index as usize),
+        _ => None,
+    };
+    Some(Cause::Unrunnable {
+        action: reasons::action(model, then),
+        waits_for: Some(reasons::action(model, first)),
+        constraint: constraint.map(|it| it.id().to_string()),
+        unpromotable: None,
+    })
+}
+
 /// Each step waits for the one before it, and the first for the last. A step has an action for each node that shares its key.
-fn cause(model: &Model<'_>, steps: &[&[ActionId]]) -> Cause {
+fn cycle(model: &Model<'_>, steps: &[&[ActionId]]) -> Cause {
     let (mut constraints, mut group) = (BTreeSet::new(), None);
     for (firsts, thens) in steps.iter().zip(steps.iter().cycle().skip(1)) {
         let pairs = firsts.iter().flat_map(|first| thens.iter().map(move |then| (*first, *then)));
