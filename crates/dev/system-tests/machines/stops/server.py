@@ -1,6 +1,6 @@
 """server.py PORT [ADDRESS]: a main process, and a worker that serves HTTP. While /run/hang-PORT exists, it neither answers nor stops.
 
-With /run/close-PORT, it closes its port as soon as it is asked to stop.
+With /run/close-PORT, it closes its port as soon as it is asked to stop. While /run/fail-PORT exists, it answers with an error.
 """
 
 import http.server
@@ -29,7 +29,7 @@ def stop(*_):
 class Page(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         hang()
-        self.send_response(200)
+        self.send_response(500 if os.path.exists(f"/run/fail-{port}") else 200)
         self.end_headers()
 
 

@@ -1,4 +1,4 @@
-//! The stop of a unit, with what its service check has found (rules 4.6.12, 4.6.17).
+//! The stop of a unit, with what its service check has found (rules 4.6.12, 4.6.17, 4.6.18).
 
 use agents::systemd::StopHints;
 use agents::{Outcome, Run, Status, exit_code};
@@ -26,15 +26,21 @@ impl Units {
             None => self.own_port(id).await,
         };
         self.systemd.set_stop_hints(unit, StopHints { port, kill_after });
+        let hang = match hang {
+            None => self.strays(id, run.timeout).await,
+            found => found,
+        };
         let mut outcome = operation.await;
-        if let Some((hang, kill_after)) = hang.zip(kill_after).filter(|_| is_ok(&outcome)) {
-            match self.await_end(run, &hang, began + kill_after, began + run.timeout).await {
+        if let Some(hang) = hang.filter(|_| is_ok(&outcome)) {
+            let kill_at = began + kill_after.unwrap_or(run.timeout);
+            match self.await_end(run, &hang, kill_at, began + run.timeout).await {
                 Ok(false) => {}
                 Ok(true) => {
                     outcome.stderr = "its service had hung, and its stop left processes running".to_owned()
                 }
                 Err(reason) => {
-                    let reason = format!("{unit} had hung, and may have survived its stop: {reason}");
+                    let before = if hang.spares_unit { "runs outside its unit" } else { "had hung" };
+                    let reason = format!("{unit} {before}, and may have survived its stop: {reason}");
                     outcome = Outcome::plain(Status::Done, exit_code::ERROR, reason);
                 }
             }

@@ -1,7 +1,8 @@
 //! A service that was found hung counts as stopped only when it is shown to have ended (rule 4.6.17).
 //!
 //! [`observe`] records where the service runs while it still hangs. After each stop that systemd has reported as done, by whichever
-//! path, [`verdict::judge`] compares that record with what is left.
+//! path, [`verdict::judge`] compares that record with what is left. Without a hang, only a server that has left its unit is
+//! recorded, just before the stop (rule 4.6.18).
 
 mod observe;
 mod verdict;
@@ -36,6 +37,9 @@ pub(super) struct Hang {
     /// Its processes are killed when it has been stopping for so long. Without it, the unit has its whole stop timeout.
     pub grace: Option<Duration>,
     control_group: String,
+    /// The service has not hung, so the processes in its unit are left to systemd.
+    #[serde(skip)]
+    pub spares_unit: bool,
     /// The id and start time of each process that is known to be the service.
     processes: Vec<(u32, u64)>,
     /// Where a server outside the unit has listened.
@@ -63,7 +67,10 @@ impl Hang {
         let known = self.processes.iter().map(|&(pid, started)| Identity { pid, started });
         let is_open = |socket| Sockets::of_host().map_or(true, |all| all.has(socket));
         Evidence {
-            in_unit: processes_in(&self.control_group).map_err(|error| error.to_string()),
+            in_unit: match self.spares_unit {
+                true => Ok(Vec::new()),
+                false => processes_in(&self.control_group).map_err(|error| error.to_string()),
+            },
             survivors: known.filter(|it| it.is_alive()).collect(),
             open_socket: self.socket.filter(|it| is_open(*it)),
             answer: None,
@@ -94,6 +101,18 @@ impl Units {
                 other => *other = Some(hang),
             });
         }
+    }
+
+    /// What the last stop of a service that has not hung must end: the servers that its units have started outside of themselves.
+    /// They have `limit` for that, because an orderly shutdown can be slow.
+    pub(super) async fn strays(&self, resource: &str, limit: Duration) -> Option<Hang> {
+        let scoped = self.settings.check_of(resource)?;
+        let subject = Subject::of(&scoped, true);
+        subject.members.first().filter(|it| it.resource == resource)?;
+        let target = client::target(&subject.check, subject.timeout).await?;
+        let found = examine(move || subject.find_strays(Some(target))).await.filter(|it| !it.is_empty())?;
+        let processes = found.iter().map(|it| (it.pid, it.started)).collect();
+        Some(Hang { processes, grace: Some(limit), spares_unit: true, ..Hang::default() })
     }
 
     /// A check that passes ends the hang. After another answer nothing is killed early, but the end must still be shown.

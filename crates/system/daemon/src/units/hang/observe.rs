@@ -81,6 +81,10 @@ fn is_below(control_group: &str, top: &str) -> bool {
 }
 
 impl View {
+    fn of_unit(kind: &str) -> View {
+        inspect(kind).map_or_else(|| View::unknown(kind), |it| View::of(&it))
+    }
+
     fn of(unit: &Unit) -> View {
         let service = unit.service();
         let location = service.locate(None);
@@ -148,10 +152,36 @@ impl Subject {
 
     /// A record for each member. `target`: the addresses and the port that the check connects to. It blocks.
     pub(super) fn observe(&self, target: Option<(Vec<IpAddr>, u16)>) -> Vec<Hang> {
-        let view = |kind: &String| inspect(kind).map_or_else(|| View::unknown(kind), |it| View::of(&it));
+        self.assign(&self.scene(self.views(), target))
+    }
+
+    /// The processes on the check's port that began with a member, but run outside of all units. It blocks.
+    pub(super) fn find_strays(&self, target: Option<(Vec<IpAddr>, u16)>) -> Vec<Identity> {
+        let members = self.views();
+        if members.iter().all(|it| it.contains_service) {
+            return Vec::new();
+        }
+        self.strays(&self.scene(members, target))
+    }
+
+    /// Without a hang, a server that is older than the units may be a proxy, and so may one beside a unit that has its own server.
+    fn strays(&self, scene: &Scene) -> Vec<Identity> {
+        let is_stray = |server: &&Server| {
+            let is_own =
+                scene.members.iter().any(|it| !it.contains_service && it.may_have_started(server.process));
+            is_own && self.is_outside(scene, server)
+        };
+        scene.listeners.iter().filter(is_stray).map(|it| it.process).collect()
+    }
+
+    fn views(&self) -> Vec<View> {
+        self.members.iter().map(|it| View::of_unit(&it.unit)).collect()
+    }
+
+    fn scene(&self, members: Vec<View>, target: Option<(Vec<IpAddr>, u16)>) -> Scene {
         let mut scene = Scene {
-            members: self.members.iter().map(|it| view(&it.unit)).collect(),
-            earlier: self.earlier.iter().map(view).collect(),
+            members,
+            earlier: self.earlier.iter().map(|it| View::of_unit(it)).collect(),
             agents: control_group(std::process::id()),
             ..Scene::default()
         };
@@ -163,7 +193,7 @@ impl Subject {
             scene.socket = target.and_then(|(addresses, port)| sockets.reached(&addresses, port));
             scene.listeners = scene.socket.iter().flat_map(|it| sockets.servers(*it)).map(server).collect();
         }
-        self.assign(&scene)
+        scene
     }
 
     /// The records if the host could not be examined.
@@ -179,10 +209,12 @@ impl Subject {
             || self.follows_agent && is_below(&server.control_group, &scene.agents)
     }
 
+    fn is_outside(&self, scene: &Scene, server: &Server) -> bool {
+        !self.stops_later(scene, server) && !scene.members.iter().any(|it| it.contains(server))
+    }
+
     fn assign(&self, scene: &Scene) -> Vec<Hang> {
-        let is_outside = |server: &&Server| {
-            !self.stops_later(scene, server) && !scene.members.iter().any(|it| it.contains(server))
-        };
+        let is_outside = |server: &&Server| self.is_outside(scene, server);
         // the port of a front end in a container is not in its unit either
         let is_of_front_end = scene.members.iter().all(|it| it.is_server)
             && scene.earlier.iter().any(|it| !it.contains_service);
@@ -205,6 +237,7 @@ impl Subject {
                 check: self.check.clone(),
                 grace: member.grace.or((!own.is_empty()).then_some(self.grace)).filter(|_| !self.is_unproven),
                 control_group: view.control_group.clone(),
+                spares_unit: false,
                 needs_refusal: is_unseen && !self.is_unproven,
                 needs_clean_stop: is_unseen && !view.has_main_process && self.members.len() > 1,
                 has_port: !own.is_empty() || !outside.is_empty() && self.members.len() == 1,
@@ -274,6 +307,18 @@ mod tests {
         }
         let in_kernel = scene(vec![by_script("nfs")], Vec::new());
         assert_eq!(demands(&subject(&["nfs"]), &in_kernel), [(vec![], true)]);
+    }
+
+    #[test]
+    fn without_a_hang_only_a_server_that_a_script_has_started_must_end() {
+        let strays = |view, pid, group| {
+            let found = subject(&["app"]).strays(&scene(vec![view], vec![server(pid, group)]));
+            Vec::from_iter(found.iter().map(|it| it.pid))
+        };
+        assert_eq!(strays(by_script("app"), 150, "/user.slice"), [150]);
+        assert_eq!(strays(by_script("app"), 7, "/proxy"), [0; 0], "it is older than the unit");
+        assert_eq!(strays(ordinary("app"), 150, "/proxy"), [0; 0], "the unit has its own server");
+        assert_eq!(strays(by_script("app"), 150, "/app"), [0; 0], "systemd ends it, or is told to spare it");
     }
 
     #[test]
