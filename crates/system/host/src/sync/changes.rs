@@ -92,8 +92,14 @@ impl Planner<'_> {
             }
             Some(_) => Step::Replace,
         };
-        if new.attributes.mask.is_some() && old.is_none_or(|it| it.attributes.mask.is_none()) {
-            self.plan.report.notes.push(acl_warning(path));
+        match (new.attributes.mask, old.and_then(|it| it.attributes.mask)) {
+            (Some(_), None) => self.plan.report.notes.push(acl_warning(path)),
+            // release 0.6.0 does not say whether its file has one
+            (None, Some(_)) if self.order.knowledge.is_some() => self.plan.report.notes.push(format!(
+                "warning: {} keeps an ACL there that it does not have here: compare 'getfacl' on both hosts",
+                path.display()
+            )),
+            _ => {}
         }
         self.plan.changes.insert(path.to_owned(), Some(file));
         Ok(Some(step))

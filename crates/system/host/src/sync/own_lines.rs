@@ -86,8 +86,7 @@ pub(super) fn merge(
 }
 
 fn refusal(path: &Path, questions: &[Question], has_options: bool) -> String {
-    let mut text =
-        "differs in lines that name a host, and no earlier sync shows whether that is intended:\n".to_owned();
+    let mut text = "differs in lines that name a host, and either host may need its own:\n".to_owned();
     for question in questions.iter().take(SHOWN_LINES) {
         for (host, line) in [(" here", &question.sender), ("there", &question.receiver)] {
             text += &match line {
