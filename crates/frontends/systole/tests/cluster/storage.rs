@@ -55,7 +55,13 @@ fn each_saved_cluster_has_its_answer() {
     for (command, file, parts) in ANSWERS {
         let path = format!("{}/tests/cluster/storage/{file}.xml", env!("CARGO_MANIFEST_DIR"));
         let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_systole"));
-        let output = program.args(command.split(' ')).args(["-x", &path]).output().unwrap();
+        program.args(command.split(' '));
+        let program = if command.starts_with("metrics") {
+            program.env("CIB_file", &path)
+        } else {
+            program.args(["-x", &path])
+        };
+        let output = program.output().unwrap();
         let answer = String::from_utf8(output.stdout).unwrap();
         assert!(!answer.is_empty(), "{command} {file}: {}", String::from_utf8_lossy(&output.stderr));
         for part in parts {
@@ -161,7 +167,10 @@ fn a_pair_that_only_a_failed_resource_separates_is_a_warning() {
     let optional = format!("{VG}; {FS}; order o vg fs; colocation c 500: fs vg");
     assert_findings(&optional, &[]);
     // now one stays when the other has to leave
-    assert_findings(&format!("{optional}; rsc_defaults resource-stickiness=1000"), &["71 warning"]);
+    let sticky = format!("{optional}; rsc_defaults resource-stickiness=1000");
+    assert_findings(&sticky, &["71 warning"]);
+    says(&Saved::new(DELAY, &sticky).run("systole doctor | tr -s ' \\n' ' '"), 0, "change the colocation c");
+    assert_findings(&sticky.replace("500:", "inf:"), &[]);
 }
 
 #[test]

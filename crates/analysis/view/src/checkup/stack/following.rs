@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use cib::config::Constraint;
 use scheduler::model::{Model, ResourceKind};
 
 use super::Part;
@@ -179,10 +180,29 @@ impl Check<'_, '_, '_, '_> {
                 "remove ordered=false and collocated=false from the group {}, and put {provider} before {user} in it",
                 group.configured_id
             )),
+            // pcs refuses a second colocation of the two
+            None if colocate && let Some(id) = self.colocation_of(own, other) => {
+                let then = if order { format!(", and order {own} after {other}") } else { String::new() };
+                let role = if promoted { "the promoted role of " } else { "" };
+                Remedy::Steps(format!(
+                    "change the colocation {id} to keep {own} with {role}{other}, with the score INFINITY{then}"
+                ))
+            }
             None => {
                 Remedy::Follow { user: own.to_owned(), provider: other.to_owned(), promoted, colocate, order }
             }
         }
+    }
+
+    fn colocation_of(&self, dependent: &str, primary: &str) -> Option<&str> {
+        self.model.cib.configuration.constraints.iter().find_map(|it| match it {
+            Constraint::Colocation(it)
+                if it.rsc.as_deref() == Some(dependent) && it.with_rsc.as_deref() == Some(primary) =>
+            {
+                Some(&*it.id)
+            }
+            _ => None,
+        })
     }
 
     /// The id for constraints.
