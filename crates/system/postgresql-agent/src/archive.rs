@@ -108,9 +108,19 @@ pub fn hold(instance: &Instance, unarchived: &Unarchived) -> io::Result<()> {
     Ok(())
 }
 
-/// Notes how far a primary without a backlog has archived.
-pub fn note_progress(instance: &Instance, primary: &mut Session) -> io::Result<()> {
-    let [last] = primary.row("SELECT last_archived_wal FROM pg_stat_archiver")?;
+/// Notes how far a primary without a backlog has archived, and on which file it fails.
+pub fn note_progress(instance: &Instance, primary: &mut Session, timeline: u32) -> io::Result<()> {
+    let [last, failed] = primary.row(
+        "SELECT last_archived_wal, CASE WHEN last_failed_time > coalesce(last_archived_time, '-infinity') THEN last_failed_wal END \
+         FROM pg_stat_archiver",
+    )?;
+    let failed = Some(failed).filter(|it| !it.is_empty() && !is_inherited(it, timeline));
+    if failed != instance.volatile.get(Volatile::ArchiverFailure) {
+        match failed {
+            Some(name) => instance.volatile.set(Volatile::ArchiverFailure, &name)?,
+            None => instance.volatile.clear(Volatile::ArchiverFailure)?,
+        }
+    }
     if let Some(name) = progress(&instance.durable.get(Durable::Archived).unwrap_or_default(), &last) {
         // an older note only costs duplicates
         let _ = instance.durable.set(Durable::Archived, name);
@@ -151,6 +161,18 @@ fn backlog(
 
 fn note_gap(instance: &Instance, name: &str) -> io::Result<()> {
     let text = format!("the WAL from {name} on may not have been archived, and this copy no longer has it");
+    instance.volatile.set(Volatile::ArchiveGap, &text)
+}
+
+/// Reports a refused file on which its own primary had failed. The archive has something else under that name, such as half a copy.
+pub fn note_damage(instance: &Instance, refused: &[String]) -> io::Result<()> {
+    let Some(name) = instance.volatile.get(Volatile::ArchiverFailure).filter(|it| refused.contains(it))
+    else {
+        return Ok(());
+    };
+    let text = format!(
+        "the archive's copy of {name} may be damaged, since this primary and the last could not archive it"
+    );
     instance.volatile.set(Volatile::ArchiveGap, &text)
 }
 

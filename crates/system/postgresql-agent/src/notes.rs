@@ -46,6 +46,8 @@ pub enum Volatile {
     /// The same for repairs.
     Repairs,
     ArchiveGap,
+    /// The file of its own timeline on which the primary's archiver was last seen to fail.
+    ArchiverFailure,
 }
 
 pub trait Note: Copy {
@@ -85,6 +87,7 @@ impl Note for Volatile {
             Volatile::Failed => "failed",
             Volatile::Repairs => "repairs",
             Volatile::ArchiveGap => "archive-gap",
+            Volatile::ArchiverFailure => "archiver-failure",
         }
     }
 }

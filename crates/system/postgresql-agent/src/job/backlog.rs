@@ -82,6 +82,7 @@ impl Backlog {
                         "the archive works and has refused these files again, so it has them: {}",
                         files.join(" ")
                     ));
+                    archive::note_damage(instance, &files)?;
                     return self.end(own);
                 }
                 Unarchived { files, are_needed: self.has_failed }

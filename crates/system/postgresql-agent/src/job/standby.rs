@@ -145,7 +145,7 @@ impl Standby {
             let (report, score) = standby_score(instance, streaming.with_lag(lag));
             instance.publish(&report, score.filter(|_| status.members.is_some()));
             if !seen.status.marks.has(Mark::Backlog) {
-                archive::note_progress(instance, &mut upstream.server.session)?;
+                archive::note_progress(instance, &mut upstream.server.session, timeline)?;
             }
             self.stall = None;
             self.repairs.succeeded(instance)?;
