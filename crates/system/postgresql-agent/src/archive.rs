@@ -108,19 +108,26 @@ pub fn hold(instance: &Instance, unarchived: &Unarchived) -> io::Result<()> {
     Ok(())
 }
 
-/// Notes how far a primary without a backlog has archived, and on which file it fails.
-pub fn note_progress(instance: &Instance, primary: &mut Session, timeline: u32) -> io::Result<()> {
-    let [last, failed] = primary.row(
-        "SELECT last_archived_wal, CASE WHEN last_failed_time > coalesce(last_archived_time, '-infinity') THEN last_failed_wal END \
-         FROM pg_stat_archiver",
+/// Notes on which file of its own timeline the primary's archiver fails. The note outlasts a promotion.
+pub fn note_failure(instance: &Instance, primary: &mut Session, timeline: u32) -> io::Result<()> {
+    let [failed] = primary.row(
+        "SELECT CASE WHEN last_failed_time > coalesce(last_archived_time, '-infinity') THEN last_failed_wal END FROM pg_stat_archiver",
     )?;
     let failed = Some(failed).filter(|it| !it.is_empty() && !is_inherited(it, timeline));
-    if failed != instance.volatile.get(Volatile::ArchiverFailure) {
-        match failed {
-            Some(name) => instance.volatile.set(Volatile::ArchiverFailure, &name)?,
-            None => instance.volatile.clear(Volatile::ArchiverFailure)?,
+    match (failed, instance.volatile.get(Volatile::ArchiverFailure)) {
+        (Some(name), noted) if noted.as_ref() != Some(&name) => {
+            instance.volatile.set(Volatile::ArchiverFailure, &name)
         }
+        (None, Some(noted)) if !is_inherited(&noted, timeline) => {
+            instance.volatile.clear(Volatile::ArchiverFailure)
+        }
+        _ => Ok(()),
     }
+}
+
+/// Notes how far a primary without a backlog has archived.
+pub fn note_progress(instance: &Instance, primary: &mut Session) -> io::Result<()> {
+    let [last] = primary.row("SELECT last_archived_wal FROM pg_stat_archiver")?;
     if let Some(name) = progress(&instance.durable.get(Durable::Archived).unwrap_or_default(), &last) {
         // an older note only costs duplicates
         let _ = instance.durable.set(Durable::Archived, name);

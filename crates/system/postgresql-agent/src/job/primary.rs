@@ -98,7 +98,7 @@ impl Primary {
         publish(instance, self.report(status, commits));
         examined.transpose()?;
         if !status.marks.has(Mark::Backlog) {
-            archive::note_progress(instance, &mut own.session, timeline)?;
+            archive::note_progress(instance, &mut own.session)?;
         }
         let has_heir = matches!(partner, Partner::Streaming { is_heir: true, .. });
         let is_steady = if members.len() == 2 {

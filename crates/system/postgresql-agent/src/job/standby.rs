@@ -145,13 +145,14 @@ impl Standby {
             let (report, score) = standby_score(instance, streaming.with_lag(lag));
             instance.publish(&report, score.filter(|_| status.members.is_some()));
             if !seen.status.marks.has(Mark::Backlog) {
-                archive::note_progress(instance, &mut upstream.server.session, timeline)?;
+                archive::note_progress(instance, &mut upstream.server.session)?;
             }
             self.stall = None;
             self.repairs.succeeded(instance)?;
             if is_time_for_risks(&mut self.risks_examined) {
                 self.stuck_archiver =
                     Archiver::read(instance, &mut own.session, false)?.and_then(|it| it.stuck);
+                archive::note_failure(instance, &mut upstream.server.session, timeline)?;
             }
             let awaits_mark =
                 status.members.is_none() || instance.database.members.len() == 2 && !stands_alone;
