@@ -126,22 +126,22 @@ impl FenceDevices {
     }
 
     async fn follow_failures(self: Arc<Self>) {
-        let mut interval = FAILED_START_INTERVAL;
+        let mut pause = FAILED_START_INTERVAL;
         loop {
-            sleep(interval).await;
-            if WAS_UNANSWERED.load(Ordering::Relaxed) && self.is_idle().await {
-                WAS_UNANSWERED.store(false, Ordering::Relaxed);
-                self.check(|_| true).await;
-            }
+            sleep(pause).await;
             let failed = self.failed_starts().await;
             let has_failed = |id: &str| failed.as_ref().is_some_and(|it| it.of(id).is_some());
             // the configuration is only read if some start has failed
             let is_due = lock(&self.definitions).keys().any(|id| has_failed(id));
             let is_due = is_due && self.devices().await.iter().flatten().any(|it| has_failed(&it.id));
-            interval = if is_due { (2 * interval).min(INTERVAL) } else { FAILED_START_INTERVAL };
-            if is_due {
-                self.check(has_failed).await;
+            // no check runs during a fencing, so that time does not lengthen the pause
+            if !(is_due || WAS_UNANSWERED.load(Ordering::Relaxed)) || !self.is_idle().await {
+                pause = FAILED_START_INTERVAL;
+                continue;
             }
+            let checks_all = WAS_UNANSWERED.swap(false, Ordering::Relaxed);
+            self.check(|id| checks_all || has_failed(id)).await;
+            pause = (2 * pause).min(INTERVAL);
         }
     }
 
