@@ -63,7 +63,10 @@ fn await_move(session: &mut Session, node: &str, services: &[&str]) -> Result<()
         let has_moved = managed_on(now, node).next().is_none() && down(now).is_empty();
         Ok(now.activity().filter(|_| !has_moved))
     })?;
-    for id in down(&after) {
+    // a database whose commits wait for its standby counts as down too
+    let runs =
+        |id: &String| after.survey.services.iter().any(|it| it.service.id == *id && !it.running.is_empty());
+    for id in down(&after).into_iter().filter(|id| !runs(id)) {
         eprintln!("WARNING: {id} has not started on another node, and is down until {node} is back.");
     }
     Ok(())

@@ -105,7 +105,7 @@ fn warn(status: &api::Status, fences: &Fences, node: &str) {
 
 fn asked(node: &str, action: &str) -> Result<bool, Problem> {
     eprint!(
-        "This {} {node} for real. Its services are moved first; those that cannot move are stopped.\nType the node's name to continue: ",
+        "This {} {node} for real. Its services are moved first; those that cannot move are stopped.\nIf its fence device has a wrong address or plug, another host goes down instead.\nType the node's name to continue: ",
         if action == "off" { "switches off" } else { "resets" }
     );
     let _ = std::io::stderr().flush();
