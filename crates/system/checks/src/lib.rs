@@ -28,7 +28,7 @@ use std::time::Duration;
 
 use api::{ComparedItem, HostIssue, Impact};
 use serde::{Deserialize, Serialize};
-use view::health::hosts::{DRBD_FENCING, DRBD_UNFENCING, OWNER, PULLED_IN, SKIPPED_TEST, STOP_RISK, note};
+use view::health::hosts::{DRBD_FENCING, DRBD_UNFENCING, USER_IDS, PULLED_IN, SKIPPED_TEST, STOP_RISK, note};
 
 use host::Host;
 pub use joining::exclusive_units;
@@ -216,7 +216,7 @@ pub async fn run(input: Input) -> Result<Output, String> {
             |it: &mut HostIssue| [DRBD_FENCING, DRBD_UNFENCING, SKIPPED_TEST].contains(&&*it.kind);
         risks.extend(found.issues.extract_if(.., is_of_handler));
         // without these, the stored fingerprints of earlier releases stay valid
-        let owners = Vec::from_iter(found.items.extract_if(.., |it| it.0.kind == OWNER));
+        let owners = Vec::from_iter(found.items.extract_if(.., |it| it.0.kind == USER_IDS));
         let mut stable = found.clone();
         stable.items.iter_mut().for_each(|(_, digests)| digests.truncate(config::STABLE_DIGESTS));
         let state = format!("{}{stable:?}{}{}", it.definition, files.digest, files.directories);

@@ -53,7 +53,7 @@ const KINDS: [(&str, Kind); 20] = [
     ("alert", Kind::Alert),
     ("readable", Kind::Readable),
     ("drbd", Kind::Drbd),
-    (view::health::hosts::OWNER, Kind::Owner),
+    (view::health::hosts::USER_IDS, Kind::Owner),
     ("program", Kind::Program),
     ("user", Kind::User),
     ("group", Kind::Group),

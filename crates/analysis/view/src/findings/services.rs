@@ -107,7 +107,7 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
         ("control" | "socket", _) => (43, "the cluster cannot reliably start, monitor or stop it"),
         ("local-data", _) => (44, "after a move, clients get old data or none"),
         (health::hosts::PULLED_IN, _) => (50, PULLED_IN),
-        (health::hosts::OWNER, _) => {
+        (health::hosts::USER_IDS, _) => {
             (74, "its files on the shared storage would belong to someone else there")
         }
         ("notification", _) => (57, "nobody is notified of an outage"),

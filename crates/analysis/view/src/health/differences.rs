@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use api::{ComparedItem, HostChecks, HostIssue, Impact, Listener, ResourceChecks};
 
 use super::files::is_same;
-use super::hosts::{OWNER, missing, other_owner};
+use super::hosts::{USER_IDS, missing, other_owner};
 
 /// The differences in the files that the table of the host checks names.
 pub(super) struct Differences {
@@ -86,7 +86,7 @@ fn covers(pattern: &ComparedItem, file: &ComparedItem) -> bool {
 fn compare(it: &ComparedItem, other: &ComparedItem, active_node: &str, is_same: Rule) -> Option<HostIssue> {
     let text = match (it.missing, other.missing) {
         _ if is_same(&it.versions, &other.versions) => return None,
-        _ if it.kind == OWNER => {
+        _ if it.kind == USER_IDS => {
             // a host that has just joined has no versions yet
             let is_known = !it.versions.is_empty() && !other.versions.is_empty();
             return is_known.then(|| other_owner(&it.subject, active_node));

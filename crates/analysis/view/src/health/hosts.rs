@@ -149,7 +149,7 @@ pub fn local_data(unit: &str, directory: &str) -> HostIssue {
 }
 
 /// The kind of item and issue for the numbers of a user who owns data on shared storage.
-pub const OWNER: &str = "owner";
+pub const USER_IDS: &str = "user-ids";
 
 /// The issue for a user whose numbers differ from those on the active node.
 pub(super) fn other_owner(user: &str, active_node: &str) -> HostIssue {
@@ -159,7 +159,7 @@ pub(super) fn other_owner(user: &str, active_node: &str) -> HostIssue {
          owner of its local files",
         api::shell_word(user)
     );
-    HostIssue::new(OWNER, user, Impact::Doubt, text, fix)
+    HostIssue::new(USER_IDS, user, Impact::Doubt, text, fix)
 }
 
 pub const PULLED_IN: &str = "pulled-in";

@@ -40,7 +40,7 @@ fn a_user_with_other_numbers_is_named() {
         let mut case = checked(&[], version);
         for host in &mut case.facts.hosts.as_mut().unwrap().hosts {
             let item = &mut host.resources[0].items[0];
-            (item.kind, item.subject) = ("owner".to_owned(), "mysql".to_owned());
+            (item.kind, item.subject) = ("user-ids".to_owned(), "mysql".to_owned());
         }
         assert_eq!(case.health().can_fail_over(), can_fail_over);
         let is_named = |it: &view::findings::Problem| {
