@@ -28,7 +28,7 @@ use std::time::Duration;
 
 use api::{ComparedItem, HostIssue, Impact};
 use serde::{Deserialize, Serialize};
-use view::health::hosts::{DRBD_FENCING, DRBD_UNFENCING, USER_IDS, PULLED_IN, SKIPPED_TEST, STOP_RISK, note};
+use view::health::hosts::{DRBD_FENCING, DRBD_UNFENCING, PULLED_IN, SKIPPED_TEST, STOP_RISK, USER_IDS, note};
 
 use host::Host;
 pub use joining::exclusive_units;

@@ -104,6 +104,18 @@ const MANNERS: &[Manner] = &[
         ..PLAIN
     },
     Manner { page: "docs/guides/service.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    Manner {
+        page: "docs/operate/storage-checks.md",
+        begins: "[71]",
+        file: Some("/root/sample-output"),
+        ..PLAIN
+    },
+    Manner {
+        page: "docs/install/two-nodes.md",
+        begins: "fence-node1 was",
+        file: Some("/root/sample-output"),
+        ..PLAIN
+    },
     Manner { page: "docs/operate/health.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
     Manner {
         page: "docs/reference/transitions.md",
