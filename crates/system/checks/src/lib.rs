@@ -153,10 +153,10 @@ pub async fn run(input: Input) -> Result<Output, String> {
         check_each(&host, all.cloned().collect(), &input.hanging, deadline).await;
     if hanging.is_empty() {
         for it in &mut wanted.resources {
-            it.needs.extend(access::needs(it.needs.iter().map(|need| (need, &results[need]))));
-            if it.uses_storage {
-                it.needs.extend(owners::needs(it.needs.iter().map(|need| (need, &results[need]))));
-            }
+            let checked = || it.needs.iter().map(|need| (need, &results[need]));
+            let owners = if it.uses_storage { owners::needs(checked()) } else { Vec::new() };
+            let access = Vec::from_iter(access::needs(checked()));
+            it.needs.extend(access.into_iter().chain(owners));
         }
         let added = wanted.resources.iter().flat_map(|it| &it.needs).filter(|it| !results.contains_key(it));
         let more;
