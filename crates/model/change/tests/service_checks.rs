@@ -61,7 +61,7 @@ fn settings_are_inherited_by_systemd_units_only() {
         meta("unit-guard", "no"),
         meta("unit-guard", "yes"),
     );
-    let all = UnitSettings::all(&Configuration::new(xml::Document::parse(&text).unwrap()));
+    let all = UnitSettings::all(&Configuration::new(xml::Document::parse(&text).expect("it is XML")));
     let found =
         all.iter().map(|it| (&*it.unit, it.is_guarded(), it.check.as_deref(), it.times.grace.as_secs()));
     assert_eq!(Vec::from_iter(found), [("a.socket", false, None, 3), ("a", true, Some("tcp:1"), 60)]);
@@ -81,7 +81,7 @@ fn scopes(group_settings: &str, units: &[&str]) -> Vec<String> {
         format!("<meta_attributes>{}</meta_attributes>", String::from_iter(pairs))
     };
     let primitives = units.iter().map(|unit| {
-        let name = unit.split(' ').next().unwrap();
+        let name = unit.split(' ').next().expect("a name");
         let interval = if unit.contains("unmonitored") { 0 } else { 10 };
         format!(
             "<primitive id='{name}' class='systemd' type='{name}'>{}\
@@ -95,7 +95,7 @@ fn scopes(group_settings: &str, units: &[&str]) -> Vec<String> {
         meta(group_settings),
         String::from_iter(primitives)
     );
-    let all = UnitSettings::all(&Configuration::new(xml::Document::parse(&text).unwrap()));
+    let all = UnitSettings::all(&Configuration::new(xml::Document::parse(&text).expect("it is XML")));
     let describe = |it: ScopedCheck| {
         let members = Vec::from_iter(it.members.iter().map(|it| &*it.resource)).join(" ");
         format!("{}: {members}, {}", it.owner.resource, it.last().resource)

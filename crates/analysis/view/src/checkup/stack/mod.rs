@@ -69,7 +69,7 @@ pub(super) fn has_storage(model: &Model<'_>) -> bool {
 pub(super) fn advice(model: &mut Model<'_>, subjects: &Subjects, now: Clock, depth: Depth) -> Vec<Advice> {
     let parts = parts(model, subjects);
     let mut planner = Planner::new(model, &parts, now, depth);
-    let mut found = exclusive::advice(model, &parts, &mut planner);
+    let mut found = exclusive::advice(model, &parts, &planner);
     found.extend(following::advice(model, &parts, &mut planner));
     found
 }
