@@ -75,14 +75,15 @@ pub async fn issues(id: &str, call: &Call) -> Vec<HostIssue> {
     found.into_iter().map(|it| allow_for_storage(it, call)).collect()
 }
 
-/// Release 0.5.0 ran an administrator's row without a user as root, so such a test may need that.
+/// Release 0.5.0 ran an administrator's row without a user as root, so such a test may need that. The sandbox refuses it for a
+/// hardened unit, whose files root would not see.
 async fn result_of(id: &str, test: &Test, call: &Call) -> Option<HostIssue> {
-    let issue = run_isolated(id, test, call).await?;
+    let issue = run_isolated(id, test, call, false).await?;
     let may_need_root = !test.is_built_in && test.user.is_none() && call.unit.is_some();
     if !may_need_root || issue.impact == Impact::Unknown {
         return Some(issue);
     }
-    match run_isolated(id, &Test { user: Some("root".to_owned()), ..test.clone() }, call).await {
+    match run_isolated(id, &Test { user: Some("root".to_owned()), ..test.clone() }, call, true).await {
         None => {
             let text =
                 format!("{}; it passes as root, so add user=root to its row if it needs that", issue.text);
@@ -93,8 +94,13 @@ async fn result_of(id: &str, test: &Test, call: &Call) -> Option<HostIssue> {
     }
 }
 
-async fn run_isolated(id: &str, test: &Test, call: &Call) -> Option<HostIssue> {
-    let job = sandbox::Job { test: test.clone(), unit: call.unit.clone(), storage: call.storage.clone() };
+async fn run_isolated(id: &str, test: &Test, call: &Call, is_retry_as_root: bool) -> Option<HostIssue> {
+    let job = sandbox::Job {
+        test: test.clone(),
+        unit: call.unit.clone(),
+        storage: call.storage.clone(),
+        is_retry_as_root,
+    };
     let input = serde_json::to_vec(&job).ok();
     judge(id, test, call, &run(platform::program::RUNNING, &["internal", "run-test"], input, None).await)
 }
@@ -125,11 +131,14 @@ async fn libraries(id: &str, program: &Path, call: &Call) -> Vec<HostIssue> {
 
 /// Why a test has failed, if the sandbox is the cause.
 fn sandbox_limit(said: &str) -> Option<String> {
-    if ["unshare: ", "setpriv: ", sandbox::PREFIX].iter().any(|it| said.starts_with(it)) {
+    if ["unshare: ", "setpriv: ", "chroot: cannot", sandbox::PREFIX].iter().any(|it| said.starts_with(it)) {
         return Some(said.trim_start_matches(sandbox::PREFIX).to_owned());
     }
     if ["Read-only file system", "No space left on device"].iter().any(|it| said.contains(it)) {
         return Some(format!("its writes cannot be discarded ({said})"));
+    }
+    if said.contains("/run/credentials/") {
+        return Some(format!("a test does not get the unit's credentials ({said})"));
     }
     let sockets = String::from_utf8_lossy(&std::fs::read("/proc/net/unix").unwrap_or_default()).into_owned();
     let mut paths =
@@ -170,7 +179,7 @@ fn judge(id: &str, test: &Test, call: &Call, ended: &Ended) -> Option<HostIssue>
     match &ended.end {
         End::Exited(0) => None,
         End::Exited(_) if lacks_address => None,
-        End::Exited(126 | 127) if said.starts_with("/usr/bin/env:") => {
+        End::Exited(126 | 127) if ["/usr/bin/env:", "chroot:"].iter().any(|it| said.starts_with(it)) => {
             unusable("its program is missing or not executable")
         }
         // the sandbox's shell reports a signal in this way
@@ -246,6 +255,7 @@ mod tests {
         let _listener = std::os::unix::net::UnixListener::bind(&socket).unwrap();
         for said in [
             "unshare: not permitted",
+            "/run/credentials/a.service/key: No such file",
             "/srv/a: Read-only file system",
             &format!("{}: refused", socket.display()),
         ] {

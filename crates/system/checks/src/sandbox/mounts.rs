@@ -16,7 +16,7 @@ use libc::{MS_BIND, MS_RDONLY, MS_REC, MS_REMOUNT, MS_SLAVE, c_ulong};
 use platform::mounts::unescape;
 
 /// For all that a test writes. A file that it opens for writing is copied there first.
-const MEMORY: &str = "size=256m";
+pub(super) const MEMORY: &str = "size=256m";
 
 /// Larger logs appear empty, so that they need not be copied.
 const MAX_LOG_BYTES: u64 = 1 << 20;
@@ -36,11 +36,37 @@ struct Mount {
     is_permanent: bool,
 }
 
+/// The host's mounts when the sandbox was made.
+pub(super) struct Mounts {
+    /// Parents come first.
+    all: Vec<Mount>,
+    storage: BTreeSet<PathBuf>,
+}
+
+impl Mounts {
+    /// Whether the path is on a file system that the cluster or an administrator may unmount.
+    pub fn may_move(&self, path: &Path) -> bool {
+        let is_on_such = |path: &Path| {
+            let is_kernel = ["/dev", "/proc", "/sys"].iter().any(|it| path.starts_with(it));
+            let nearest = self.all.iter().rfind(|it| path.starts_with(&it.path));
+            self.storage.iter().any(|it| path.starts_with(it))
+                || !is_kernel && nearest.is_some_and(|it| !it.is_permanent)
+        };
+        // a share may hang, so links are resolved only afterwards
+        is_on_such(path) || path.ancestors().find_map(resolved).is_some_and(|it| is_on_such(&it))
+    }
+}
+
+/// Also follows a link whose target is missing, as it is for storage that another node has mounted.
+fn resolved(path: &Path) -> Option<PathBuf> {
+    path.canonicalize().ok().or_else(|| Some(path.parent()?.join(path.read_link().ok()?)))
+}
+
 fn checked(result: libc::c_long) -> io::Result<()> {
     if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
-fn mount(source: &str, target: impl AsRef<Path>, flags: c_ulong, options: &str) -> io::Result<()> {
+pub(super) fn mount(source: &str, target: impl AsRef<Path>, flags: c_ulong, options: &str) -> io::Result<()> {
     let target = CString::new(target.as_ref().as_os_str().as_bytes())?;
     let (source, options) = (CString::new(source)?, CString::new(options)?);
     // SAFETY: the strings outlive the call. The source is also the type, which a bind mount ignores.
@@ -53,11 +79,11 @@ fn mount(source: &str, target: impl AsRef<Path>, flags: c_ulong, options: &str) 
 }
 
 /// It still reaches the path when a mount has hidden that.
-fn handle(path: impl AsRef<Path>) -> io::Result<File> {
+pub(super) fn handle(path: impl AsRef<Path>) -> io::Result<File> {
     File::options().read(true).custom_flags(libc::O_PATH).open(path)
 }
 
-fn path_of(handle: &File) -> String {
+pub(super) fn path_of(handle: &File) -> String {
     format!("/proc/self/fd/{}", handle.as_raw_fd())
 }
 
@@ -82,7 +108,7 @@ fn classify(mounted: &str, fstab: &str, storage: &BTreeSet<PathBuf>) -> Vec<Moun
 }
 
 /// After an error, nothing may be run.
-pub(super) fn isolate(storage: &BTreeSet<PathBuf>) -> io::Result<()> {
+pub(super) fn isolate(storage: &BTreeSet<PathBuf>) -> io::Result<Mounts> {
     // SAFETY: the call has no pointers
     checked(unsafe { libc::unshare(libc::CLONE_NEWNS) }.into())?;
     mount("none", "/", MS_REC | MS_SLAVE, "")?;
@@ -102,7 +128,8 @@ pub(super) fn isolate(storage: &BTreeSet<PathBuf>) -> io::Result<()> {
         let _ = handle.and_then(|it| mount(&path_of(&it), path, MS_BIND, ""));
     }
     overlays.empty_logs(Path::new("/var/log"));
-    std::env::set_current_dir("/")
+    std::env::set_current_dir("/")?;
+    Ok(Mounts { all: mounts, storage: storage.clone() })
 }
 
 fn make_read_only(mounts: &[Mount]) -> io::Result<()> {
@@ -216,5 +243,15 @@ mod tests {
         let permanent =
             Vec::from_iter(all.iter().filter(|it| it.is_permanent).map(|it| it.path.to_str().unwrap()));
         assert_eq!(permanent, ["/", "/my var", "/run"]);
+        let mounts = Mounts { all, storage: ["/resource".into(), "/unmounted".into()].into() };
+        for (path, may_move) in [
+            ("/my var/a", false),
+            ("/dev/log", false),
+            ("/share/a", true),
+            ("/resource", true),
+            ("/unmounted/a", true),
+        ] {
+            assert_eq!(mounts.may_move(Path::new(path)), may_move, "{path}");
+        }
     }
 }
