@@ -168,7 +168,7 @@ fn facts(health: &Health, status: &Status) -> impl Iterator<Item = String> {
         hosts("lost"),
         hosts("to be fenced"),
         hosts("offline"),
-        (is_well && has_risk("second-copy")).then(|| "there was a second copy".to_owned()),
+        (is_well && has_risk(api::IssueKind::SecondCopy)).then(|| "there was a second copy".to_owned()),
         say(&blocked, "service", ["cannot fail over"; 2]).filter(|_| is_well && blocked != up),
         (!status.options.fencing_enabled).then(|| "fencing is off".to_owned()),
         (health.level() == Level::Unknown).then(|| "failover is not verified".to_owned()),

@@ -9,6 +9,7 @@ use host::notify::incidents::{Condition, Nodes, Observed, Trouble};
 use host::notify::{Observer, Quality, View};
 use view::findings::{self, Problem};
 use view::health::database::Database;
+use view::health::effects::{Effects, OnNotify};
 use view::health::{Health, Service, State};
 use view::why::{Cause, Manager, NodeTrouble, Readiness};
 
@@ -121,6 +122,10 @@ struct Scene<'a> {
     live: &'a api::Status,
 }
 
+fn has_effect(cause: &Cause, effect: OnNotify) -> bool {
+    cause.issue().is_some_and(|it| Effects::of(it).notify == effect)
+}
+
 fn plain(text: &str) -> String {
     crate::plain(text).into_owned()
 }
@@ -181,7 +186,7 @@ impl Scene<'_> {
         }
         // a failure is cleaned up long after it is over, and a difference in a file moves nothing
         let is_fault = |it: &Cause| match it {
-            Cause::Host { issue, .. } => ["carrier", "gateway"].contains(&&*issue.kind),
+            Cause::Host { .. } => has_effect(it, OnNotify::NodeFault),
             other => other.is_fault() && !other.is_failure(),
         };
         for problem in self.problems.iter().filter(|it| it.root.cause.as_ref().is_some_and(is_fault)) {
@@ -249,14 +254,13 @@ impl Scene<'_> {
         let is_planned = |it: &&Cause| match it {
             Cause::LastVote { missing } => !missing.is_empty() && missing.iter().all(is_wished),
             Cause::NoOtherNode => self.health.wished.iter().any(|it| it.cause.node().is_some()),
-            other => other.is_requested() || other.issue_kind() == Some(view::health::hosts::PACKAGE_UPGRADE),
+            other => other.is_requested() || has_effect(other, OnNotify::Planned),
         };
         let is_lost = |node: &String| nodes.faults.contains_key(node);
         let is_fault = causes.iter().filter(|it| !is_planned(it)).any(|it| match it {
             Cause::LastVote { missing } => {
                 let root = problem.and_then(|it| it.root.cause.as_ref());
-                missing.iter().any(is_lost)
-                    || root.and_then(Cause::issue_kind) == Some(api::vital_signs::QUORUM_DEVICE)
+                missing.iter().any(is_lost) || root.is_some_and(|it| has_effect(it, OnNotify::LostVote))
             }
             Cause::Node { node, state: NodeTrouble::Offline } => is_lost(node),
             Cause::FencingAwaited { .. } | Cause::Waiting { .. } => true,

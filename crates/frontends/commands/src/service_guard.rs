@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, ToSocketAddrs};
 use std::time::Duration;
 
-use api::{CheckAction, HostChecks, HostIssue, TrialResult};
+use api::{CheckAction, HostChecks, HostIssue, IssueKind, TrialResult};
 use change::Configuration;
 use change::service_check::{Check, Host};
 use change::unit_settings::UnitSettings;
@@ -167,7 +167,9 @@ pub fn host_issues(
 pub fn kept_guards(watch: &mut Watch<'_>, units: &[String]) -> Result<Vec<String>, Problem> {
     let is_same =
         |one: &str, other: &str| one.trim_end_matches(".service") == other.trim_end_matches(".service");
-    host_issues(watch, |it| it.kind == "guard-left" && units.iter().any(|unit| is_same(unit, &it.subject)))
+    host_issues(watch, |it| {
+        it.is(IssueKind::GuardLeft) && units.iter().any(|unit| is_same(unit, &it.subject))
+    })
 }
 
 /// The guarded units in these resources.

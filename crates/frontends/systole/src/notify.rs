@@ -143,7 +143,7 @@ fn list(places: &Places, format: &Format) -> Result<(), Problem> {
     let hosts = live.ok().and_then(|it| it.checks).unwrap_or_default().hosts;
     let failures = |name: &String| {
         let issues = hosts.iter().flat_map(|host| host.issues.iter().map(move |it| (&host.node, it)));
-        let own = issues.filter(|it| it.1.kind == "notification" && it.1.subject == *name);
+        let own = issues.filter(|it| it.1.is(api::IssueKind::Notification) && it.1.subject == *name);
         Vec::from_iter(own.map(|(node, it)| format!("on {node}, {}", commands::plain(&it.text))))
     };
     if format.is_json() {

@@ -244,7 +244,7 @@ fn guard(watch: &mut Watch<'_>, arguments: &SetGuard) -> Result<(), Problem> {
     watch
         .session
         .edit("systole", |it| units.iter().try_for_each(|unit| set_meta(it, unit, GUARD, &value)))?;
-    warn(host_issues(watch, |it| matches!(&*it.kind, "guard" | "boot"))?);
+    warn(host_issues(watch, |it| it.is(api::IssueKind::Guard) || it.is(api::IssueKind::Boot))?);
     println!("The guard of {names} is {state}.");
     Ok(())
 }

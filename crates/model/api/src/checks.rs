@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::IssueKind;
+
 /// Query of `GET /v1/status`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
@@ -211,6 +213,17 @@ pub enum Impact {
 impl HostIssue {
     /// With all its fields.
     pub fn new(
+        kind: IssueKind,
+        subject: &str,
+        impact: Impact,
+        text: impl Into<String>,
+        fix: impl Into<String>,
+    ) -> HostIssue {
+        HostIssue::of_item(kind.name(), subject, impact, text, fix)
+    }
+
+    /// An issue with the kind of a [`ComparedItem`], which may come from a later release.
+    pub fn of_item(
         kind: &str,
         subject: &str,
         impact: Impact,
@@ -224,6 +237,16 @@ impl HostIssue {
             text: text.into(),
             fix: fix.into(),
         }
+    }
+
+    /// `None` for a kind of a later release.
+    pub fn known_kind(&self) -> Option<IssueKind> {
+        IssueKind::named(&self.kind)
+    }
+
+    /// Whether it has this kind.
+    pub fn is(&self, kind: IssueKind) -> bool {
+        self.kind == kind.name()
     }
 
     /// Its name in the meta attribute `accepted-findings`, which is a list of words.

@@ -10,6 +10,7 @@ mod change;
 mod checks;
 pub mod events;
 mod failover;
+mod issue_kind;
 mod legacy;
 mod records;
 mod secret;
@@ -28,6 +29,7 @@ pub use checks::{
     Listener, ResourceChecks, StatusQuery, TrialResult, Validation,
 };
 pub use failover::{Failover, LossForecast, Recovery, Silence};
+pub use issue_kind::IssueKind;
 pub use records::{ClusterEvents, MissingRecord};
 pub use secret::{
     MASKED, STASHED, SecretValues, is_masked, mask_urls, sounds_secret, stands_for, url_passwords,

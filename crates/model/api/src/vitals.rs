@@ -2,34 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The kinds of [`crate::HostIssue`] for vital signs.
+/// The remedies for failed vital signs.
 pub mod vital_signs {
-    /// The daemon cannot record operations in the subject, so it refuses starts and promotions.
-    pub const RUNTIME_DIRECTORY: &str = "runtime-directory";
-    /// The daemon cannot store its state in the subject.
-    pub const STATE_DIRECTORY: &str = "state-directory";
-    /// Corosync cannot store its ring id in the subject, so it exits at the next change of the membership.
-    pub const COROSYNC_DIRECTORY: &str = "corosync-directory";
-    /// systemd does not answer.
-    pub const SYSTEMD: &str = "systemd";
-    /// The system bus does not answer, but systemd does.
-    pub const DBUS: &str = "dbus";
-    /// The quorum device gives this host no vote.
-    pub const QUORUM_DEVICE: &str = "quorum-device";
-    /// The monitor action of the fence device in the subject fails on this host.
-    pub const FENCE_DEVICE: &str = "fence-device";
-    /// The host receives no messages of the cluster, but can still send this one.
-    pub const STALE: &str = "stale";
-
-    /// Those that only matter for a failover.
-    pub const FOR_FAILOVER: [&str; 7] =
-        [RUNTIME_DIRECTORY, STATE_DIRECTORY, COROSYNC_DIRECTORY, SYSTEMD, DBUS, QUORUM_DEVICE, FENCE_DEVICE];
-
-    /// What to do about [`STALE`].
+    /// What to do about [`crate::IssueKind::Stale`].
     pub const STALE_FIX: &str = "check the network between all hosts, in both directions: its MTU, packet loss and firewalls. \
         'journalctl -u corosync' shows retransmits";
 
-    /// What to do about [`QUORUM_DEVICE`].
+    /// What to do about [`crate::IssueKind::QuorumDevice`].
     pub const QUORUM_DEVICE_FIX: &str = "check that corosync-qdevice runs and reaches corosync-qnetd (TCP port 5403); see 'corosync-qdevice-tool -s'";
 }
 

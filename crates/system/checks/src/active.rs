@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use agents::process::{self, Control, End, Ended, Environment, Spec};
-use api::{HostIssue, Impact, shell_word};
+use api::{HostIssue, Impact, IssueKind, shell_word};
 use serde::{Deserialize, Serialize};
-use view::health::hosts::{SKIPPED_TEST, note};
+use view::health::hosts::note;
 
 use crate::host::PATH;
 use crate::{Call, sandbox};
@@ -70,7 +70,7 @@ pub async fn issues(id: &str, call: &Call) -> Vec<HostIssue> {
         found.extend(result_of(id, it, call).await);
     }
     if call.tests.is_empty() && call.has_config {
-        found.push(note(SKIPPED_TEST, "", view::health::files::NO_TEST.to_owned(), ""));
+        found.push(note(IssueKind::SkippedTest, "", view::health::files::NO_TEST.to_owned(), ""));
     }
     found.into_iter().map(|it| allow_for_storage(it, call)).collect()
 }
@@ -87,7 +87,7 @@ async fn result_of(id: &str, test: &Test, call: &Call) -> Option<HostIssue> {
         None => {
             let text =
                 format!("{}; it passes as root, so add user=root to its row if it needs that", issue.text);
-            Some(note(SKIPPED_TEST, &issue.subject, text, ""))
+            Some(note(IssueKind::SkippedTest, &issue.subject, text, ""))
         }
         Some(as_root) if as_root.impact > issue.impact => Some(as_root),
         Some(_) => Some(issue),
@@ -124,7 +124,7 @@ async fn libraries(id: &str, program: &Path, call: &Call) -> Vec<HostIssue> {
     let issue = |library| {
         let text = format!("the library {library}, which {name} needs, is missing");
         let fix = format!("install its package, then run 'systole verify {id}'");
-        HostIssue::new("library", library, Impact::Failed, text, fix)
+        HostIssue::new(IssueKind::Library, library, Impact::Failed, text, fix)
     };
     missing.into_iter().map(issue).collect()
 }
@@ -153,7 +153,13 @@ fn judge(id: &str, test: &Test, call: &Call, ended: &Ended) -> Option<HostIssue>
     let name = test.program.rsplit('/').next().unwrap_or_default();
     let issue = |impact, result: &str| {
         let text = format!("the configuration test '{command}' {result}");
-        Some(HostIssue::new("test", name, impact, text, format!("fix that, then run 'systole verify {id}'")))
+        Some(HostIssue::new(
+            IssueKind::Test,
+            name,
+            impact,
+            text,
+            format!("fix that, then run 'systole verify {id}'"),
+        ))
     };
     let unusable =
         |reason: &str| issue(Impact::Risk, &format!("cannot run: {reason}")).filter(|_| !test.optional);
@@ -163,7 +169,7 @@ fn judge(id: &str, test: &Test, call: &Call, ended: &Ended) -> Option<HostIssue>
             return unusable(&reason);
         }
         return Some(note(
-            SKIPPED_TEST,
+            IssueKind::SkippedTest,
             name,
             format!("the configuration test '{command}' was skipped: {reason}"),
             "",

@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use agents::{Agent, Class, SearchPath};
-use api::{ComparedItem, HostIssue, Impact, shell_word};
+use api::{ComparedItem, HostIssue, Impact, IssueKind, shell_word};
 use platform::users::{CLUSTER_USER, Users};
 
 use crate::config::{self, Filter, MAX_BYTES};
@@ -261,7 +261,7 @@ impl Host {
             }) {
                 let text = format!("the init script {} also starts at boot", agent.kind);
                 found.issues.push(HostIssue::new(
-                    "boot",
+                    IssueKind::Boot,
                     &agent.kind,
                     Impact::Risk,
                     text,
@@ -295,7 +295,7 @@ impl Host {
     fn alert(&self, path: &str) -> Found {
         let issue = |state: &str, fix: String| {
             Found::issue(HostIssue::new(
-                "alert",
+                IssueKind::Alert,
                 path,
                 Impact::Risk,
                 format!("the alert agent {path} {state}"),
@@ -403,7 +403,7 @@ impl Host {
         if is_missing {
             // some versions of the agent create it
             let text = format!("the mount point {subject} is missing");
-            found.issues.push(HostIssue::new(
+            found.issues.push(HostIssue::of_item(
                 need.kind.name(),
                 subject,
                 Impact::Doubt,
@@ -415,7 +415,7 @@ impl Host {
         if platform::mounts::is_mounted_at_boot(&String::from_utf8_lossy(&fstab), path) {
             let text = format!("/etc/fstab also mounts {subject} at boot");
             found.issues.push(HostIssue::new(
-                "boot",
+                IssueKind::Boot,
                 subject,
                 Impact::Risk,
                 text,
@@ -466,12 +466,12 @@ fn missing(need: &Need) -> Found {
 }
 
 fn failed(need: &Need, text: String, fix: impl Into<String>) -> Found {
-    Found::issue(HostIssue::new(need.kind.name(), &need.subject, Impact::Failed, text, fix))
+    Found::issue(HostIssue::of_item(need.kind.name(), &need.subject, Impact::Failed, text, fix))
 }
 
 fn elsewhere(need: &Need, reason: &str) -> Found {
     let text = format!("{} {reason}", need.subject);
-    Found::issue(HostIssue::new(
+    Found::issue(HostIssue::of_item(
         need.kind.name(),
         &need.subject,
         Impact::Elsewhere,
@@ -482,7 +482,7 @@ fn elsewhere(need: &Need, reason: &str) -> Found {
 
 fn unreadable(need: &Need, error: &std::io::Error) -> Found {
     let text = format!("{} cannot be read ({error})", need.subject);
-    Found::issue(HostIssue::new(
+    Found::issue(HostIssue::of_item(
         need.kind.name(),
         &need.subject,
         Impact::Unknown,

@@ -26,9 +26,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{ComparedItem, HostIssue, Impact};
+use api::{ComparedItem, HostIssue, Impact, IssueKind};
 use serde::{Deserialize, Serialize};
-use view::health::hosts::{DRBD_FENCING, DRBD_UNFENCING, PULLED_IN, SKIPPED_TEST, STOP_RISK, USER_IDS, note};
+use view::health::hosts::note;
 
 use host::Host;
 pub use joining::exclusive_units;
@@ -181,7 +181,7 @@ pub async fn run(input: Input) -> Result<Output, String> {
     let mut notes = Vec::from_iter(notes.chain(searches::boot_note().filter(|_| !wanted.units.is_empty())));
     match platform::selinux::missing_module() {
         Some(it) if it.is_harmful => {
-            issues.push(HostIssue::new("selinux", "", Impact::Risk, it.text, it.fix))
+            issues.push(HostIssue::new(IssueKind::Selinux, "", Impact::Risk, it.text, it.fix))
         }
         other => notes.extend(other.map(|it| format!("{}: {}", it.text, it.fix))),
     }
@@ -200,7 +200,7 @@ pub async fn run(input: Input) -> Result<Output, String> {
         let mut found = Found::default();
         // of two items for one file, that of the later row stays
         it.needs.iter().rev().for_each(|need| found.add(results[need].clone()));
-        found.issues.retain(|issue| issue.kind != "boot" || !it.runs_everywhere);
+        found.issues.retain(|issue| !issue.is(IssueKind::Boot) || !it.runs_everywhere);
         found.issues.sort();
         found.issues.dedup();
         found
@@ -209,14 +209,19 @@ pub async fn run(input: Input) -> Result<Output, String> {
         found.items.dedup_by(|one, other| one.0 == other.0);
         found.items.retain(|item| !files::policy::is_covered(item.0.subject.as_ref(), &it.seeds.excluded));
         // these change when the service starts or stops, which repairs nothing
-        let is_passing = |it: &mut HostIssue| [STOP_RISK, PULLED_IN, "local-data"].contains(&&*it.kind);
+        let is_passing = |it: &mut HostIssue| {
+            [IssueKind::UnitStop, IssueKind::PulledIn, IssueKind::LocalData].iter().any(|kind| it.is(*kind))
+        };
         let mut risks = Vec::from_iter(found.issues.extract_if(.., is_passing));
         // DRBD's handlers have no effect on a start
-        let is_of_handler =
-            |it: &mut HostIssue| [DRBD_FENCING, DRBD_UNFENCING, SKIPPED_TEST].contains(&&*it.kind);
+        let is_of_handler = |it: &mut HostIssue| {
+            [IssueKind::DrbdFencing, IssueKind::DrbdUnfencing, IssueKind::SkippedTest]
+                .iter()
+                .any(|kind| it.is(*kind))
+        };
         risks.extend(found.issues.extract_if(.., is_of_handler));
         // without these, the stored fingerprints of earlier releases stay valid
-        let owners = Vec::from_iter(found.items.extract_if(.., |it| it.0.kind == USER_IDS));
+        let owners = Vec::from_iter(found.items.extract_if(.., |it| it.0.kind == IssueKind::UserIds.name()));
         let mut stable = found.clone();
         stable.items.iter_mut().for_each(|(_, digests)| digests.truncate(config::STABLE_DIGESTS));
         let state = format!("{}{stable:?}{}{}", it.definition, files.digest, files.directories);
@@ -224,7 +229,9 @@ pub async fn run(input: Input) -> Result<Output, String> {
         found.issues.extend(risks);
         found.items.extend(owners);
         let is_partial = files.untested.contains(view::health::files::TIMED_OUT);
-        found.issues.extend(files.untested.into_iter().map(|text| note(SKIPPED_TEST, "", text, "")));
+        found
+            .issues
+            .extend(files.untested.into_iter().map(|text| note(IssueKind::SkippedTest, "", text, "")));
         Checked {
             id: it.id,
             unit: it.unit,
@@ -295,7 +302,7 @@ async fn check_each(
             hanging.insert(need.subject.clone());
             let text = format!("the check of {} has timed out", need.subject);
             Found::issue(HostIssue::new(
-                "timeout",
+                IssueKind::Timeout,
                 &need.subject,
                 Impact::Unknown,
                 text,

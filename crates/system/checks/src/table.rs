@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 
 /// The shipped rows.
 pub const SHIPPED: &str = include_str!("agents.conf");
@@ -53,7 +53,7 @@ const KINDS: [(&str, Kind); 20] = [
     ("alert", Kind::Alert),
     ("readable", Kind::Readable),
     ("drbd", Kind::Drbd),
-    (view::health::hosts::USER_IDS, Kind::Owner),
+    (api::IssueKind::UserIds.name(), Kind::Owner),
     ("program", Kind::Program),
     ("user", Kind::User),
     ("group", Kind::Group),
@@ -324,7 +324,7 @@ impl Table {
             let path = file.display().to_string();
             let issue = |error| {
                 HostIssue::new(
-                    "table",
+                    IssueKind::Table,
                     &path,
                     Impact::Risk,
                     format!("{path} is invalid ({error})"),
@@ -363,6 +363,14 @@ mod tests {
         assert_eq!(table.add(text), []);
         let parameters = values.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
         table.rows(agent).iter().filter_map(|it| it.expand(&parameters)).collect()
+    }
+
+    #[test]
+    fn each_need_that_can_be_missing_is_a_known_kind_of_issue() {
+        let others = [Kind::Drbd, Kind::Provides];
+        for (name, _) in KINDS.iter().filter(|(_, kind)| !others.contains(kind)) {
+            assert!(IssueKind::named(name).is_some(), "{name}");
+        }
     }
 
     #[test]

@@ -3,13 +3,12 @@
 use std::io;
 use std::time::Duration;
 
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use change::service_check::Check;
 use platform::unit::{Fault, MAX_TIMEOUT, Unit, is_listening};
 use platform::unit_guard::Guards;
 use scheduler::model::{Model, ResourceId};
 use scheduler::state;
-use view::health::hosts::STOP_RISK;
 
 use crate::host::Host;
 
@@ -64,7 +63,7 @@ pub(crate) fn issues(host: &Host, kind: &str, unit: &Unit) -> io::Result<Vec<Hos
     if let Some(fault) = unit.fault().filter(|it| *it != Fault::Untracked || !settings.has_check) {
         let fix = if matches!(fault, Fault::Wrapper(_)) { &add_again } else { fault.fix() };
         found.push(HostIssue::new(
-            "control",
+            IssueKind::Control,
             unit.name(),
             Impact::Risk,
             format!("{kind} {}", fault.text()),
@@ -73,7 +72,7 @@ pub(crate) fn issues(host: &Host, kind: &str, unit: &Unit) -> io::Result<Vec<Hos
     }
     found.extend(stop_risk(host, settings, unit).map(|risk| {
         let fix = "make sure that its stop ends a hung service within the unit's TimeoutStopSec";
-        view::health::hosts::note(STOP_RISK, unit.name(), format!("{kind} {risk}"), fix)
+        view::health::hosts::note(IssueKind::UnitStop, unit.name(), format!("{kind} {risk}"), fix)
     }));
     if settings.is_cloned {
         return Ok(found);
@@ -86,7 +85,7 @@ pub(crate) fn issues(host: &Host, kind: &str, unit: &Unit) -> io::Result<Vec<Hos
         };
         let text = format!("{socket} activates {kind} but is not a resource, so it {effect}");
         found.push(HostIssue::new(
-            "socket",
+            IssueKind::Socket,
             socket,
             Impact::Risk,
             text,
@@ -162,7 +161,7 @@ fn short_timeouts(settings: &Settings, unit: &Unit) -> Vec<HostIssue> {
                 "systole resource update {id} op {operation} timeout={}s",
                 unit.operation_timeouts()[at].as_secs()
             );
-            HostIssue::new("unit-timeout", operation, Impact::Risk, text, fix)
+            HostIssue::new(IssueKind::UnitTimeout, operation, Impact::Risk, text, fix)
         })
     };
     OPERATIONS.into_iter().enumerate().filter_map(issue).collect()

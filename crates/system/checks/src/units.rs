@@ -2,7 +2,7 @@
 
 use std::io;
 
-use api::{ComparedItem, HostIssue, Impact, shell_word};
+use api::{ComparedItem, HostIssue, Impact, IssueKind, shell_word};
 use platform::unit::{Unit, has_systemd};
 use platform::unit_guard::{self, Guards};
 
@@ -25,7 +25,13 @@ fn with_unit(kind: &str, examine: impl FnOnce(&Unit) -> io::Result<Found>) -> Op
     let found = Unit::inspect(&name).and_then(|it| exists(&it).then(|| examine(&it)).transpose());
     found.unwrap_or_else(|error| {
         let text = format!("systemd cannot be asked about {name} ({error})");
-        Some(Found::issue(HostIssue::new("unit", &name, Impact::Unknown, text, "run 'systole verify' again")))
+        Some(Found::issue(HostIssue::new(
+            IssueKind::Unit,
+            &name,
+            Impact::Unknown,
+            text,
+            "run 'systole verify' again",
+        )))
     })
 }
 
@@ -55,7 +61,7 @@ fn not_loaded(unit: &Unit, role: &str) -> HostIssue {
         "not-found" => ("is not installed", "install it, and run 'systemctl daemon-reload'".to_owned()),
         _ => ("cannot be loaded", format!("'systemctl status {word}' shows why")),
     };
-    HostIssue::new("agent", name, Impact::Failed, format!("{role} {name} {state}"), fix)
+    HostIssue::new(IssueKind::Agent, name, Impact::Failed, format!("{role} {name} {state}"), fix)
 }
 
 /// Its files, without the drop-ins that the cluster writes.
@@ -95,7 +101,7 @@ fn starters(unit: &Unit, is_handled: impl Fn(&str) -> bool) -> io::Result<Found>
                 format!("remove that dependency{or_disable}"),
             )
         };
-        found.issues.push(HostIssue::new("boot", &starter, Impact::Risk, text, fix));
+        found.issues.push(HostIssue::new(IssueKind::Boot, &starter, Impact::Risk, text, fix));
     }
     Ok(found)
 }

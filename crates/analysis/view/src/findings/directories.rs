@@ -1,7 +1,6 @@
 //! The cluster's own directories on a host, which usually share a file system and fail together.
 
-use api::HostIssue;
-use api::vital_signs::{COROSYNC_DIRECTORY, RUNTIME_DIRECTORY, STATE_DIRECTORY};
+use api::{HostIssue, IssueKind};
 
 use super::Finding;
 use crate::why::Cause;
@@ -9,7 +8,9 @@ use crate::why::Cause;
 /// The node and the issue of a finding about such a directory.
 pub(super) fn parts(finding: &Finding) -> Option<(&String, &HostIssue)> {
     let Some(Cause::Host { node, issue }) = &finding.cause else { return None };
-    [COROSYNC_DIRECTORY, RUNTIME_DIRECTORY, STATE_DIRECTORY].contains(&&*issue.kind).then_some((node, issue))
+    [IssueKind::CorosyncDirectory, IssueKind::RuntimeDirectory, IssueKind::StateDirectory]
+        .contains(&issue.known_kind()?)
+        .then_some((node, issue))
 }
 
 /// The worst issue among those of the same host that have the same fix as this finding.

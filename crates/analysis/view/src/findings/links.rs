@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use api::IssueKind;
+
 use super::Finding;
 use crate::health::abridged;
 use crate::why::Cause;
@@ -9,7 +11,7 @@ use crate::why::Cause;
 /// The number of the link, the node that reports it, and its peer.
 pub(super) fn parts(finding: &Finding) -> Option<(&str, [&str; 2])> {
     let Some(Cause::Host { node, issue }) = &finding.cause else { return None };
-    let (link, peer) = issue.subject.split_once(':').filter(|_| issue.kind == "link")?;
+    let (link, peer) = issue.subject.split_once(':').filter(|_| issue.is(IssueKind::Link))?;
     Some((link, [node, peer]))
 }
 

@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
+use api::IssueKind;
 use cib::base_name;
 use cluster_types::fencing::WATCHDOG_DEVICE;
 
@@ -191,12 +192,14 @@ fn classify(it: &Finding, health: &Health) -> (Subject, Rank) {
         };
     }
     match (&it.cause, it.number) {
-        (Some(cause), _) if cause.is_second_copy() && cause.issue_kind().is_some() => {
-            (own(), Rank::SecondCopy)
-        }
-        (Some(Cause::Host { issue, .. }), _) => match &*issue.kind {
-            "restart-loop" | "check" | crate::health::hosts::PACKAGE_UPGRADE => (own(), Rank::Diagnosis),
-            "second-copy" | "failed-start" | "failed-promote" => (own(), Rank::State),
+        (Some(cause), _) if cause.is_second_copy() && cause.issue().is_some() => (own(), Rank::SecondCopy),
+        (Some(Cause::Host { issue, .. }), _) => match issue.known_kind() {
+            Some(IssueKind::RestartLoop | IssueKind::Check | IssueKind::PackageUpgrade) => {
+                (own(), Rank::Diagnosis)
+            }
+            Some(IssueKind::SecondCopy | IssueKind::FailedStart | IssueKind::FailedPromote) => {
+                (own(), Rank::State)
+            }
             _ => (Subject::Issue(issue.key()), Rank::Diagnosis),
         },
         (Some(cause), _) => of_cause(cause).unwrap_or_else(|| (other(), Rank::State)),
@@ -270,7 +273,7 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
         }
         Cause::Database { node, .. } => (Subject::Node(node), Rank::Symptom),
         Cause::Unchecked { .. } | Cause::Probing { .. } => {
-            (Subject::Issue(crate::health::hosts::UNCHECKED.to_owned()), Rank::Symptom)
+            (Subject::Issue(IssueKind::Unchecked.to_string()), Rank::Symptom)
         }
         Cause::Starting { .. } | Cause::Pending { .. } | Cause::NoStandby { .. } | Cause::NoOtherNode => {
             (Subject::Consequence, Rank::Symptom)
@@ -322,7 +325,7 @@ fn links(all: &[Member], health: &Health) -> BTreeMap<Subject, Subject> {
                 link(Subject::Node(node.clone()), Some(it.subject.clone()));
             }
             // nothing starts there, whatever its own error says
-            Some(Cause::Host { issue, .. }) if issue.kind == api::vital_signs::RUNTIME_DIRECTORY => {
+            Some(Cause::Host { issue, .. }) if issue.is(IssueKind::RuntimeDirectory) => {
                 let is_affected =
                     |node| all.iter().any(|own| own.subject == it.subject && own.finding.node == node);
                 for (subject, _) in failed_on.iter().filter(|it| matches!(it.0, Subject::Resource(_))) {
@@ -363,9 +366,7 @@ fn root_subject(it: &Member, links: &BTreeMap<Subject, Subject>, health: &Health
             Subject::Quorum
         }
         Some(Cause::Fencing { .. }) if lacks_quorum() => Subject::Quorum,
-        Some(Cause::Host { issue, .. })
-            if issue.kind == api::vital_signs::QUORUM_DEVICE && lacks_quorum() =>
-        {
+        Some(Cause::Host { issue, .. }) if issue.is(IssueKind::QuorumDevice) && lacks_quorum() => {
             Subject::Quorum
         }
         _ => diagnosed_by_agent(it, health).map_or_else(|| it.subject.clone(), Subject::Node),

@@ -3,14 +3,12 @@
 use super::{ACTIVE, COMPLAINT, Cluster, FAIL_COUNT, Finding, NO_FENCING, Severity};
 use crate::checkup::Topic;
 use crate::health;
-use crate::health::client_links::{CARRIER, GATEWAY};
+use crate::health::effects::{Doctor, Effects};
 use crate::status::monitor::FailCount;
 use crate::why::{Cause, ClusterWait, Complaint, DatabaseTrouble, Manager, NodeTrouble, Remedy, Risk};
 
 /// So many remedies that change a constraint are tried on a copy.
 const TRIALS: usize = 20;
-
-const PULLED_IN: &str = "that unit does not move with the service";
 
 const TWO_COPIES: &str = "two copies or primaries can damage the data";
 
@@ -92,68 +90,41 @@ fn acceptance(it: &health::Finding, manager: Manager) -> Option<String> {
 }
 
 fn risk(it: &health::Finding, manager: Manager) -> Finding {
-    let kind = if let Cause::Host { issue, .. } = &it.cause { &*issue.kind } else { "" };
-    let (number, why) = match (kind, it.cause.impact()) {
-        _ if matches!(it.cause, Cause::Waiting { .. }) => (7, "it does not continue by itself"),
-        _ if it.cause == Cause::FenceRace => (Topic::FenceRace.number(), Topic::FenceRace.why()),
-        _ if matches!(it.cause, Cause::Database { trouble: DatabaseTrouble::Archiver, .. }) => {
+    let (number, why) = match &it.cause {
+        Cause::Waiting { .. } => (7, "it does not continue by itself"),
+        Cause::FenceRace => (Topic::FenceRace.number(), Topic::FenceRace.why()),
+        Cause::Database { trouble: DatabaseTrouble::Archiver, .. } => {
             (68, "backups lack the newer commits, and the WAL fills the disk")
         }
-        _ if matches!(it.cause, Cause::Database { trouble: DatabaseTrouble::Subscription, .. }) => {
+        Cause::Database { trouble: DatabaseTrouble::Subscription, .. } => {
             (69, "it confirms rows before a standby has them, and the publisher does not send them again")
         }
-        (CARRIER | GATEWAY, _) => (55, "clients may not reach it there"),
-        ("boot", _) => (53, "it runs twice after the next boot"),
-        ("control" | "socket", _) => (43, "the cluster cannot reliably start, monitor or stop it"),
-        ("local-data", _) => (44, "after a move, clients get old data or none"),
-        (health::hosts::PULLED_IN, _) => (50, PULLED_IN),
-        (health::hosts::USER_IDS, _) => {
-            (74, "its files on the shared storage would belong to someone else there")
-        }
-        ("notification", _) => (57, "nobody is notified of an outage"),
-        ("selinux", _) => (63, "they may not connect to the daemon, and DRBD may then not be promoted there"),
-        (health::hosts::DRBD_FENCING, _) => {
-            (64, "a failover after a network failure can lose confirmed writes")
-        }
-        (health::hosts::DRBD_UNFENCING, _) => {
-            (65, "the handler's constraint can stay after a resynchronisation, and prevent a failover")
-        }
-        ("unit-timeout", _) => (33, "a slow start fails, and a slow stop gets the node fenced"),
-        ("slow-monitor", _) => (33, "one timeout restarts the service"),
-        ("failed-start" | "failed-promote" | "failed-migration", _) => {
-            (54, "nothing shows that the cause was repaired")
-        }
-        ("guard", _) => (47, "something else can start a second copy there"),
-        ("guard-left", _) => (47, "the unit cannot be started on that host"),
-        ("check-unusable", _) => (48, "a hung service would not be noticed"),
-        ("second-copy", _) => (54, "two copies can damage the data, and the cause can recur"),
-        ("alert" | "failed-alert", _) => (56, "events from that node are not reported"),
-        _ if api::vital_signs::FOR_FAILOVER.contains(&kind) => {
-            (59, "that host may not be able to take over from another one")
-        }
-        (_, Some(api::Impact::Failed)) => (51, "it would not start there"),
-        (_, Some(api::Impact::Doubt)) => (52, "it may not start there, or may behave differently"),
-        _ => (55, "the cluster has less redundancy, or less reliable information"),
+        Cause::Host { issue, .. } => number_and_reason(issue),
+        _ => Doctor::ByImpact.finding(None),
     };
     let why = acceptance(it, manager)
         .map_or_else(|| why.to_owned(), |accept| format!("{}: {why}{accept}", it.names()));
     finding(number, Severity::Warning, it, why, manager)
 }
 
+fn number_and_reason(issue: &api::HostIssue) -> (u32, &'static str) {
+    Effects::of(issue).doctor.finding(Some(issue.impact))
+}
+
+fn note(row: &health::hosts::Row, issue: &api::HostIssue) -> Finding {
+    let (number, why) = number_and_reason(issue);
+    let found =
+        Finding::new(number, Severity::Note, issue.text.clone(), why, Remedy::Steps(issue.fix.clone()));
+    Finding { resources: vec![row.id.clone()], ..found }
+}
+
 fn stop_risk(row: &health::hosts::Row) -> Option<Finding> {
-    let issue = row.nodes.values().find_map(|it| it.stop_risk.clone())?;
-    let why = "such a stop fails, because the service may still be running";
-    let found = Finding::new(49, Severity::Note, issue.text, why, Remedy::Steps(issue.fix));
-    Some(Finding { resources: vec![row.id.clone()], ..found })
+    row.nodes.values().find_map(|it| it.stop_risk.as_ref()).map(|it| note(row, it))
 }
 
 fn helpers(row: &health::hosts::Row) -> Vec<Finding> {
     let all = std::collections::BTreeSet::from_iter(row.nodes.values().flat_map(|it| &it.helpers));
-    let finding = |it: &api::HostIssue| Finding {
-        resources: vec![row.id.clone()],
-        ..Finding::new(50, Severity::Note, it.text.clone(), PULLED_IN, Remedy::Steps(it.fix.clone()))
-    };
-    all.into_iter().map(finding).collect()
+    all.into_iter().map(|it| note(row, it)).collect()
 }
 
 fn wait(it: &ClusterWait, now: i64) -> Finding {

@@ -1,6 +1,6 @@
 //! Addresses that clients cannot reach on a node, according to its attributes (`docs/configure/client-network.md`).
 
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use cib::client_link::{DOWN, GATEWAY_PREFIX, LINK_PREFIX};
 use scheduler::model::Node;
 
@@ -10,30 +10,26 @@ use crate::why::Cause;
 use crate::why::run::Run;
 use crate::why::search::here;
 
-/// The kinds of issues.
-pub const CARRIER: &str = "carrier";
-pub const GATEWAY: &str = "gateway";
-
 /// What is wrong with the network of the address resource `id` on a node. `serves`: the address is there.
 pub(super) fn issue(node: &Node, id: &str, serves: bool) -> Option<HostIssue> {
     let value = |prefix: &str| node.attributes.get(&*format!("{prefix}{id}")).filter(|_| node.online);
     let impact = if serves { Impact::Outage } else { Impact::Failed };
     let (kind, impact, text, fix) = match (value(LINK_PREFIX), value(GATEWAY_PREFIX)) {
         (Some(link), _) if &**link == DOWN => (
-            CARRIER,
+            IssueKind::Carrier,
             impact,
             format!("the link of {id} has no carrier"),
             "check the cable and the switch port",
         ),
         (_, Some(answers)) if &**answers == "0" => (
-            GATEWAY,
+            IssueKind::Gateway,
             impact,
             format!("the gateway of {id} does not answer"),
             "check the gateway and the path to it",
         ),
         (Some(_), _) => {
             let text = format!("the link of {id} was lost, and has only just come back");
-            (CARRIER, Impact::Risk, text, "wait until it has been stable for up to a minute")
+            (IssueKind::Carrier, Impact::Risk, text, "wait until it has been stable for up to a minute")
         }
         _ => return None,
     };
@@ -61,7 +57,7 @@ pub(super) fn note(run: &Run<'_>, services: &mut [Service]) {
             let is_here = |it: &&mut Service| it.hosts == [&*node.name];
             let Some(service) = services.get_mut(index).filter(is_here) else { continue };
             service.state =
-                if issue.kind == GATEWAY && service.is_up() { State::Degraded } else { State::Down };
+                if issue.is(IssueKind::Gateway) && service.is_up() { State::Degraded } else { State::Down };
             service.obstacles.push(here(Cause::Host { node: node.name.to_string(), issue: issue.clone() }));
         }
     }

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use api::{ComparedItem, HostChecks, HostIssue, Impact, Listener, ResourceChecks};
+use api::{ComparedItem, HostChecks, HostIssue, Impact, IssueKind, Listener, ResourceChecks};
 
 use super::files::is_same;
-use super::hosts::{USER_IDS, missing, other_owner};
+use super::hosts::{missing, other_owner};
 
 /// The differences in the files that the table of the host checks names.
 pub(super) struct Differences {
@@ -86,7 +86,7 @@ fn covers(pattern: &ComparedItem, file: &ComparedItem) -> bool {
 fn compare(it: &ComparedItem, other: &ComparedItem, active_node: &str, is_same: Rule) -> Option<HostIssue> {
     let text = match (it.missing, other.missing) {
         _ if is_same(&it.versions, &other.versions) => return None,
-        _ if it.kind == USER_IDS => {
+        _ if it.kind == IssueKind::UserIds.name() => {
             // a host that has just joined has no versions yet
             let is_known = !it.versions.is_empty() && !other.versions.is_empty();
             return is_known.then(|| other_owner(&it.subject, active_node));
@@ -98,7 +98,7 @@ fn compare(it: &ComparedItem, other: &ComparedItem, active_node: &str, is_same: 
         _ => format!("{} is different from that on {active_node}", it.subject),
     };
     let fix = format!("compare it with {active_node}, and correct the wrong copy");
-    Some(HostIssue::new(&it.kind, &it.subject, Impact::Doubt, text, fix))
+    Some(HostIssue::of_item(&it.kind, &it.subject, Impact::Doubt, text, fix))
 }
 
 /// A note for each package of another version.
@@ -139,7 +139,7 @@ pub(super) fn of_ports(
         let program = if program.is_empty() { "another program" } else { program };
         let text = format!("port {port} is taken by {program}");
         let fix = "stop and disable that program, or give it another port; 'ss -tulpn' shows it";
-        issues.push(HostIssue::new("port", port, Impact::Doubt, text, fix));
+        issues.push(HostIssue::new(IssueKind::Port, port, Impact::Doubt, text, fix));
     }
 }
 

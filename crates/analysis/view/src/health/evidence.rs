@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use scheduler::model::{Id, NodeId};
 use scheduler::state::find_node;
 
 use super::hazards::Hazards;
-use super::hosts::{Table, UNCHECKED, has_failures};
+use super::hosts::{Table, has_failures};
 use super::service::Service;
 use super::subjects::Subjects;
 use super::vitals;
@@ -27,8 +27,8 @@ pub(super) struct Evidence {
 }
 
 fn cause(node: &str, issue: &HostIssue) -> Cause {
-    match &*issue.kind {
-        UNCHECKED => Cause::Unchecked { node: node.to_owned(), reason: issue.text.clone() },
+    match issue.known_kind() {
+        Some(IssueKind::Unchecked) => Cause::Unchecked { node: node.to_owned(), reason: issue.text.clone() },
         _ => Cause::Host { node: node.to_owned(), issue: issue.clone() },
     }
 }
@@ -57,7 +57,7 @@ impl Evidence {
                     .chain(vitals::against(&run.model, subjects.all[index].checked, of_host))
                     .filter(|it| matches!(it.impact, Impact::Unknown | Impact::Doubt | Impact::Failed))
                 {
-                    let affected = if issue.kind == UNCHECKED {
+                    let affected = if issue.is(IssueKind::Unchecked) {
                         [index].into()
                     } else {
                         subjects.with_dependents([index])
@@ -136,14 +136,20 @@ impl Evidence {
             for (node, issue) in
                 row.nodes.iter().flat_map(|(node, it)| it.issues.iter().map(move |it| (node, it)))
             {
-                let counts = match &*issue.kind {
+                let counts = match issue.known_kind() {
                     // each of its nodes reports it
-                    "second-copy" => !std::mem::replace(&mut has_copy, true),
-                    "control" | "local-data" | super::hosts::PULLED_IN | "socket" | "unit-timeout" => {
-                        is_enabled && is_in_service(run, node) && about_unit.insert(&issue.text)
-                    }
+                    Some(IssueKind::SecondCopy) => !std::mem::replace(&mut has_copy, true),
+                    Some(
+                        IssueKind::Control
+                        | IssueKind::LocalData
+                        | IssueKind::PulledIn
+                        | IssueKind::Socket
+                        | IssueKind::UnitTimeout,
+                    ) => is_enabled && is_in_service(run, node) && about_unit.insert(&issue.text),
                     // the fail count is a finding already
-                    "failed-start" | "failed-promote" | "fail-count" if has_failures(run, &row.id, node) => {
+                    Some(IssueKind::FailedStart | IssueKind::FailedPromote | IssueKind::FailCount)
+                        if has_failures(run, &row.id, node) =>
+                    {
                         false
                     }
                     _ => {

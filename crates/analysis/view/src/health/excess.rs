@@ -1,6 +1,6 @@
 //! Services with more copies or primaries than allowed. The CIB, the hosts and the daemons each know of some.
 
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use scheduler::state::{ExtraCopies, all_extra_copies};
 
 use super::Finding;
@@ -105,7 +105,7 @@ pub(super) fn mark(table: &mut Table, services: &[Service]) {
             for (_, cell) in row.nodes.iter_mut().filter(|(node, _)| nodes.contains(node)) {
                 let fix = "check the data, and stop the copy that is not current";
                 cell.issues.push(HostIssue::new(
-                    super::hosts::EXCESS,
+                    IssueKind::TooManyCopies,
                     "",
                     Impact::Outage,
                     cause.sentence(),

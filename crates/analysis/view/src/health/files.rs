@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use api::{ComparedItem, HostChecks, HostIssue, Impact, ResourceChecks};
+use api::{ComparedItem, HostChecks, HostIssue, Impact, IssueKind, ResourceChecks};
 
 use super::hosts::missing;
 
@@ -40,7 +40,7 @@ pub fn is_same<T: PartialEq>(one: &[T], other: &[T]) -> bool {
 }
 
 fn key(kind: &str, subject: &Path) -> String {
-    HostIssue::new(kind, &subject.to_string_lossy(), Impact::Doubt, "", "").key()
+    HostIssue::of_item(kind, &subject.to_string_lossy(), Impact::Doubt, "", "").key()
 }
 
 /// Whether a difference of this file is accepted: by itself, by a pattern, or with its directory.
@@ -97,7 +97,7 @@ pub(super) fn differences(
     if own.files.iter().chain(&active.files).any(|it| it.kind == SEARCH && it.missing) {
         let text = format!("only some of its files were compared with {node}, because there are too many");
         let fix = format!("'systole service files {id} --exclude DIRECTORY' leaves some out");
-        found.push(HostIssue::new(SEARCH, "files", Impact::Unknown, text, fix));
+        found.push(HostIssue::new(IssueKind::Search, "files", Impact::Unknown, text, fix));
     }
     found
 }
@@ -105,7 +105,13 @@ pub(super) fn differences(
 fn compare(own: &[ComparedItem], active: &[ComparedItem], node: &str) -> Vec<HostIssue> {
     let (here, there, mut found) = (List::of(own), List::of(active), BTreeSet::new());
     let issue = |it: &ComparedItem, text: &str, fix: &str| {
-        HostIssue::new(&it.kind, &it.subject, Impact::Doubt, format!("{} {text} on {node}", it.subject), fix)
+        HostIssue::of_item(
+            &it.kind,
+            &it.subject,
+            Impact::Doubt,
+            format!("{} {text} on {node}", it.subject),
+            fix,
+        )
     };
     let correct = format!("compare it with {node}, and correct the wrong copy");
     let restore = "give it the owner and mode that it has on the active node";

@@ -2,25 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{HostIssue, Impact, ResourceChecks};
+use api::{HostIssue, Impact, IssueKind, ResourceChecks};
 use scheduler::model::{Id, NodeId};
 use serde::Serialize;
 
+use super::effects::{Effects, OnReadiness};
 use super::service::serves_on;
 use super::subjects::{self, Subjects};
 use super::{differences, files};
 use crate::why::run::Run;
 
-/// The issue of a host whose report is missing or out of date.
-pub const UNCHECKED: &str = "unchecked";
-
-/// The issue of each copy of a service that has too many. It cannot be accepted.
-pub const EXCESS: &str = "too-many-copies";
-
-/// The issue of a unit that a package upgrade has stopped, while its recovery waits.
-pub const PACKAGE_UPGRADE: &str = "package-upgrade";
-
-/// What the events of its host say after the resource's name, at the beginning and at the end of that wait.
+/// What the events of its host say after the resource's name, when its recovery begins and ends to wait for a package upgrade.
 pub const STOPPED_FOR_UPGRADE: &str = "is stopped for a package upgrade";
 pub const RUNS_AFTER_UPGRADE: &str = "runs again after a package upgrade";
 
@@ -138,18 +130,15 @@ pub fn missing(kind: &str, subject: &str, impact: Impact) -> HostIssue {
         ),
         _ => (format!("the file {subject} is missing"), "copy it from the active node"),
     };
-    HostIssue::new(kind, subject, impact, text, fix)
+    HostIssue::of_item(kind, subject, impact, text, fix)
 }
 
 /// The issue for a unit's data directory on a local disk.
 pub fn local_data(unit: &str, directory: &str) -> HostIssue {
     let text = format!("{unit} keeps data in {directory} on a local disk, which will not move with it");
     let fix = "share or replicate it, as the guides for DRBD, PostgreSQL and Galera show (docs/guides/service.md, \"Local data\")";
-    HostIssue::new("local-data", directory, Impact::Risk, text, fix)
+    HostIssue::new(IssueKind::LocalData, directory, Impact::Risk, text, fix)
 }
-
-/// The kind of item and issue for the numbers of a user who owns data on shared storage.
-pub const USER_IDS: &str = "user-ids";
 
 /// The issue for a user whose numbers differ from those on the active node.
 pub(super) fn other_owner(user: &str, active_node: &str) -> HostIssue {
@@ -159,10 +148,8 @@ pub(super) fn other_owner(user: &str, active_node: &str) -> HostIssue {
          owner of its local files",
         api::shell_word(user)
     );
-    HostIssue::new(USER_IDS, user, Impact::Doubt, text, fix)
+    HostIssue::new(IssueKind::UserIds, user, Impact::Doubt, text, fix)
 }
-
-pub const PULLED_IN: &str = "pulled-in";
 
 /// The issue for a unit that a service starts, and that is not a resource. Both names lack `.service`.
 pub fn pulled_in(unit: &str, other: &str) -> HostIssue {
@@ -171,28 +158,16 @@ pub fn pulled_in(unit: &str, other: &str) -> HostIssue {
     );
     let fix =
         format!("include it with 'systole service add {} {}'", api::shell_word(unit), api::shell_word(other));
-    HostIssue::new(PULLED_IN, other, Impact::Risk, text, fix)
+    HostIssue::new(IssueKind::PulledIn, other, Impact::Risk, text, fix)
 }
 
-/// The issue of a DRBD resource that can take writes before its peer is barred from promotion.
-pub const DRBD_FENCING: &str = "drbd-fencing";
-
-/// The issue of a DRBD resource without the handler `unfence-peer`.
-pub const DRBD_UNFENCING: &str = "drbd-unfencing";
-
-/// The kind of note for a unit whose stop can end in a fencing.
-pub const STOP_RISK: &str = "unit-stop";
-
-/// The kind of note for a configuration test that could not be run safely.
-pub const SKIPPED_TEST: &str = "skipped-test";
-
 /// An issue that becomes a note of its cell. It has the lowest impact, so that it blocks nothing in an older release either.
-pub fn note(kind: &str, subject: &str, text: String, fix: &str) -> HostIssue {
+pub fn note(kind: IssueKind, subject: &str, text: String, fix: &str) -> HostIssue {
     HostIssue::new(kind, subject, Impact::Elsewhere, text, fix)
 }
 
 fn unchecked(reason: &str) -> HostIssue {
-    HostIssue::new(UNCHECKED, "", Impact::Unknown, reason, "run 'systole verify'")
+    HostIssue::new(IssueKind::Unchecked, "", Impact::Unknown, reason, "run 'systole verify'")
 }
 
 impl Table {
@@ -246,16 +221,17 @@ impl Table {
                 let mut notes = Vec::new();
                 let accepts = |it: &HostIssue| subjects::accepts(model, subject.instances[0], &it.key());
                 // a running copy shows best where the service lives
-                let stop_risk = issues.extract_if(.., |it| it.kind == STOP_RISK).next();
+                let stop_risk = issues.extract_if(.., |it| it.is(IssueKind::UnitStop)).next();
                 let stop_risk =
                     stop_risk.filter(|it| (active.is_empty() || active.contains(&node)) && !accepts(it));
-                let is_helper = |it: &mut HostIssue| it.kind == PULLED_IN && it.impact == Impact::Elsewhere;
+                let is_helper =
+                    |it: &mut HostIssue| it.is(IssueKind::PulledIn) && it.impact == Impact::Elsewhere;
                 let mut helpers = Vec::from_iter(issues.extract_if(.., is_helper));
                 helpers.retain(|it| !accepts(it));
                 let mut searched = Vec::new();
                 notes.extend(
                     issues
-                        .extract_if(.., |it| it.kind == SKIPPED_TEST)
+                        .extract_if(.., |it| Effects::of(it).readiness == OnReadiness::Note)
                         .chain(stop_risk.clone())
                         .map(|it| it.text),
                 );
@@ -274,14 +250,14 @@ impl Table {
                     }
                 }
                 let name = &*model.nodes[node].name;
-                if issues.iter().all(|it| it.kind != "failed-start") {
+                if issues.iter().all(|it| !it.is(IssueKind::FailedStart)) {
                     issues.extend(barred(run, subject, name));
                 }
-                issues.retain(|it| match &*it.kind {
+                issues.retain(|it| match it.known_kind() {
                     // a cleanup says that it was repaired
-                    "restart-loop" => has_failures(run, &subject.id, name),
-                    "local-data" => subjects.bound_to(index).is_none(),
-                    "running" => {
+                    Some(IssueKind::RestartLoop) => has_failures(run, &subject.id, name),
+                    Some(IssueKind::LocalData) => subjects.bound_to(index).is_none(),
+                    Some(IssueKind::Running) => {
                         subject.instances.iter().all(|it| !model.resources[*it].active_on.contains(&node))
                     }
                     _ => {
@@ -324,17 +300,13 @@ impl Table {
                     },
                 )
             };
-            // a resource that is banned from a node may still start there at boot, or have failed there
-            let is_notable = |node: &NodeId| {
-                let counts = |it: &HostIssue| matches!(&*it.kind, "boot" | "second-copy" | "running");
-                report(*node).is_ok_and(|it| it.issues.iter().any(counts))
-            };
+            let is_notable = |node: &NodeId| report(*node).is_ok_and(|it| it.issues.iter().any(outlasts_ban));
             let mut nodes = subjects.hosts(index) | &active;
             let banned =
                 Vec::from_iter(reports.keys().copied().filter(|it| !nodes.contains(it) && is_notable(it)));
             let mut cells = BTreeMap::from_iter(nodes.iter().copied().map(cell));
             for (name, mut it) in banned.iter().copied().map(cell) {
-                it.issues.retain(|it| matches!(&*it.kind, "boot" | "second-copy" | "running"));
+                it.issues.retain(outlasts_ban);
                 let runs = it.issues.iter().any(|it| it.impact == Impact::Outage);
                 it.state = if runs { CellState::Failed } else { CellState::Warning };
                 cells.extend((!it.issues.is_empty()).then_some((name, it)));
@@ -367,6 +339,11 @@ impl Table {
     }
 }
 
+/// A resource that is banned from a node may still start there at boot, or have run there.
+fn outlasts_ban(issue: &HostIssue) -> bool {
+    matches!(issue.known_kind(), Some(IssueKind::Boot | IssueKind::SecondCopy | IssueKind::Running))
+}
+
 /// The node whose checks are about this instance: for one in a bundle, the container's host.
 fn place(run: &Run<'_>, instance: scheduler::model::ResourceId, only_serving: bool) -> Option<NodeId> {
     let (node, _) =
@@ -387,7 +364,7 @@ fn barred(run: &Run<'_>, subject: &subjects::Subject, node: &str) -> Option<Host
         let text = format!("{id} has failed here, and may not run here until it is cleaned up");
         let fix =
             format!("fix the cause, which 'systole why {id}' shows; then run 'pcs resource cleanup {id}'");
-        HostIssue::new("fail-count", "", Impact::Risk, text, fix)
+        HostIssue::new(IssueKind::FailCount, "", Impact::Risk, text, fix)
     })
 }
 

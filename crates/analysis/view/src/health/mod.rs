@@ -8,6 +8,7 @@ pub(crate) mod client_links;
 pub mod copies;
 pub mod database;
 mod differences;
+pub mod effects;
 mod evidence;
 mod excess;
 mod failover;
@@ -88,7 +89,7 @@ impl Health {
 
     /// A problem of the service that only a host knows, such as a restart loop.
     pub fn outage(&self, service: &Service) -> Option<&Cause> {
-        let mut reported = self.problems.iter().filter(|it| it.cause.issue_kind().is_some());
+        let mut reported = self.problems.iter().filter(|it| it.cause.issue().is_some());
         reported.find(|it| it.resources.contains(&service.id)).map(|it| &it.cause)
     }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
+use api::IssueKind;
 use cib::value::Role;
 use scheduler::model::{Id, Model, NodeId, ResourceId};
 
@@ -86,7 +87,7 @@ impl Service {
     pub(super) fn note_failed_checks(&mut self, outages: &[super::Finding]) {
         let own = outages.iter().filter(|it| it.resources.contains(&self.id)).map(|it| &it.cause);
         let failed = Vec::from_iter(
-            own.filter(|it| matches!(it.issue_kind(), Some("check" | super::hosts::PACKAGE_UPGRADE))),
+            own.filter(|it| matches!(it.issue_kind(), Some(IssueKind::Check | IssueKind::PackageUpgrade))),
         );
         if self.is_up() && !failed.is_empty() {
             self.state = if failed.len() < self.hosts.len() { State::Degraded } else { State::Down };

@@ -1,12 +1,10 @@
 //! What the vital signs of the surviving hosts mean for a failover.
 
-use api::vital_signs::{
-    COROSYNC_DIRECTORY, DBUS, FENCE_DEVICE, QUORUM_DEVICE, RUNTIME_DIRECTORY, STALE, STATE_DIRECTORY, SYSTEMD,
-};
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use quorum::{Outlook, Votes};
 use scheduler::model::{Model, ResourceId};
 
+use super::effects::{Effects, OnReadiness};
 use super::hosts::{CellState, Table};
 use super::subjects::{Subjects, agent_name};
 use crate::why::Cause;
@@ -19,13 +17,13 @@ pub(super) fn against<'t>(
     issues: &'t [HostIssue],
 ) -> impl Iterator<Item = &'t HostIssue> {
     let it = &model.resources[resource];
-    issues.iter().filter(move |issue| match &*issue.kind {
-        FENCE_DEVICE => issue.subject == *it.configured_id,
-        RUNTIME_DIRECTORY | STATE_DIRECTORY | COROSYNC_DIRECTORY => !it.is_fence_device,
-        SYSTEMD | DBUS => {
+    issues.iter().filter(move |issue| match Effects::of(issue).readiness {
+        OnReadiness::Device => issue.subject == *it.configured_id,
+        OnReadiness::AllServices => !it.is_fence_device,
+        OnReadiness::Units => {
             matches!(agent_name(model, resource).split_once(':'), Some(("systemd" | "service", _)))
         }
-        _ => false,
+        OnReadiness::ByImpact | OnReadiness::Note => false,
     })
 }
 
@@ -48,7 +46,7 @@ pub(super) fn mark(table: &mut Table, model: &Model<'_>, subjects: &Subjects) {
 /// A recovery may wait for any of them, as the DC or as the host of an action.
 pub(super) fn stale_hosts(table: &Table) -> Vec<Cause> {
     let issues = table.nodes.iter().flat_map(|host| host.issues.iter().map(move |it| (host, it)));
-    let stale = issues.filter(|(_, it)| it.kind == STALE);
+    let stale = issues.filter(|(_, it)| it.is(IssueKind::Stale));
     stale.map(|(host, it)| Cause::Host { node: host.name.clone(), issue: it.clone() }).collect()
 }
 
@@ -86,8 +84,8 @@ impl<'r> Survivors<'r> {
 
     /// The issues that would cost them a quorum that `votes` keeps.
     pub fn against_quorum(&self, votes: &Votes) -> Vec<Cause> {
-        let no_vote = self.with_issue(|it| it.kind == QUORUM_DEVICE);
-        let exiting = self.with_issue(|it| it.kind == COROSYNC_DIRECTORY);
+        let no_vote = self.with_issue(|it| it.is(IssueKind::QuorumDevice));
+        let exiting = self.with_issue(|it| it.is(IssueKind::CorosyncDirectory));
         let left = if no_vote.is_empty() { votes.clone() } else { votes.clone().with_device(false) };
         let lost = exiting.iter().filter_map(Cause::node).chain([self.lost]);
         match left.after_losing(lost) {
@@ -98,7 +96,7 @@ impl<'r> Survivors<'r> {
 
     /// Their issues with this fence device, if none of those that may use it can reach it.
     pub fn against_device(&self, table: Option<&Table>, device: &str) -> Vec<Cause> {
-        let found = self.with_issue(|it| it.kind == FENCE_DEVICE && it.subject == device);
+        let found = self.with_issue(|it| it.is(IssueKind::FenceDevice) && it.subject == device);
         let row = table.and_then(|it| it.services.iter().find(|row| row.id == device));
         let mut users =
             self.nodes.iter().filter(|(node, _)| row.is_none_or(|it| it.nodes.contains_key(*node)));

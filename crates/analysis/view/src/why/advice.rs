@@ -53,7 +53,7 @@ impl Cause {
             return Risk::DataLoss;
         }
         match (self, self.remedy()) {
-            _ if self.issue_kind() == Some(api::vital_signs::STALE) => Risk::Safe,
+            _ if self.issue_kind() == Some(api::IssueKind::Stale) => Risk::Safe,
             (Cause::Database { trouble: super::DatabaseTrouble::NoMajority, .. }, _) => Risk::DataLoss,
             (
                 Cause::Fencing {

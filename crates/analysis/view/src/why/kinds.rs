@@ -95,7 +95,7 @@ impl Cause {
                 | Cause::BeingFenced { .. }
                 | Cause::PromotedLater { .. }
         ) || self.impact().is_some_and(|it| it < api::Impact::Failed)
-            || self.issue_kind() == Some(api::vital_signs::STALE)
+            || self.issue_kind() == Some(api::IssueKind::Stale)
     }
 
     /// Of an issue that a host has found.
@@ -119,12 +119,17 @@ impl Cause {
             Cause::RunsTwice { .. }
                 | Cause::SeveralTimes { .. }
                 | Cause::Misconfigured { is_damaging: true, .. }
-        ) || self.issue_kind() == Some("running")
+        ) || self.issue_kind() == Some(api::IssueKind::Running)
     }
 
-    /// Of an issue that a host has found.
-    pub fn issue_kind(&self) -> Option<&str> {
-        if let Cause::Host { issue, .. } = self { Some(&issue.kind) } else { None }
+    /// The issue that a host has found.
+    pub fn issue(&self) -> Option<&api::HostIssue> {
+        if let Cause::Host { issue, .. } = self { Some(issue) } else { None }
+    }
+
+    /// Of an issue that a host has found, if this release knows the kind.
+    pub fn issue_kind(&self) -> Option<api::IssueKind> {
+        self.issue()?.known_kind()
     }
 
     /// The node that it is about, or on which it holds for a resource.

@@ -1,6 +1,6 @@
 //! The health assessment with the reports of the hosts, and with resources that belong to one host.
 
-use api::{Checks, ComparedItem, HostChecks, HostIssue, Impact, ResourceChecks};
+use api::{Checks, ComparedItem, HostChecks, HostIssue, Impact, IssueKind, ResourceChecks};
 use view::health::{Level, State};
 
 use crate::cluster::{A, Case, dummy, history, meta};
@@ -52,7 +52,7 @@ fn a_user_with_other_numbers_is_named() {
 }
 
 fn issue(impact: Impact) -> HostIssue {
-    HostIssue::new("program", "/bin/a", impact, "it is odd", "fix it")
+    HostIssue::new(IssueKind::Program, "/bin/a", impact, "it is odd", "fix it")
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Each fault is reported once, under its root cause, and only if it is one.
 
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use view::findings::{Problem, Severity};
 use view::health::{Level, State};
 use view::why::{Cause, ClusterWait, Complaint, FenceTrouble, Manager};
@@ -66,7 +66,8 @@ fn too_many_copies_are_critical_whoever_has_started_them() {
         case
     };
     let clone = format!(r#"<clone id="C">{}{A}</clone>"#, meta("C", &[("clone-max", "1")]));
-    let stray = || checked(&[HostIssue::new("running", "", Impact::Outage, "A is running", "stop it")], 1);
+    let stray =
+        || checked(&[HostIssue::new(IssueKind::Running, "", Impact::Outage, "A is running", "stop it")], 1);
     let ban = r#"<rsc_location id="l" rsc="A" node="node2" score="-INFINITY"/>"#.to_owned();
     let (mut survivor, ids) = (running(), vec!["A".to_owned()]);
     let subject = api::ProblemSubject {
@@ -163,7 +164,7 @@ fn a_link_that_both_ends_report_is_one_problem() {
     let mut case = checked(&[], 1);
     for (host, peer) in case.facts.hosts.as_mut().unwrap().hosts.iter_mut().zip(["node2", "node1"]) {
         host.issues.push(HostIssue::new(
-            "link",
+            IssueKind::Link,
             &format!("1:{peer}"),
             Impact::Risk,
             "it is down",
@@ -176,14 +177,19 @@ fn a_link_that_both_ends_report_is_one_problem() {
 
 #[test]
 fn the_full_directories_of_a_host_are_one_problem_and_explain_its_failed_start() {
-    use api::vital_signs::{RUNTIME_DIRECTORY, STATE_DIRECTORY};
     let roots = |failed_on: u8| {
         let mut case = checked(&[], 1);
         case.states[usize::from(failed_on - 1)] = failed_start(failed_on, "A");
         let issues = [
-            HostIssue::new(STATE_DIRECTORY, "/a", Impact::Doubt, "/a is full", "free some space"),
-            HostIssue::new(STATE_DIRECTORY, "/b", Impact::Doubt, "/b is read-only", "mount it"),
-            HostIssue::new(RUNTIME_DIRECTORY, "/run", Impact::Failed, "/run is full", "free some space"),
+            HostIssue::new(IssueKind::StateDirectory, "/a", Impact::Doubt, "/a is full", "free some space"),
+            HostIssue::new(IssueKind::StateDirectory, "/b", Impact::Doubt, "/b is read-only", "mount it"),
+            HostIssue::new(
+                IssueKind::RuntimeDirectory,
+                "/run",
+                Impact::Failed,
+                "/run is full",
+                "free some space",
+            ),
         ];
         case.facts.hosts.as_mut().unwrap().hosts[1].issues.extend(issues);
         let all = case.problems().into_iter().map(|it| it.root.what);

@@ -1,7 +1,7 @@
 //! The vital signs of the hosts, a stale view and an overdue wait.
 
-use api::vital_signs::*;
-use api::{HostChecks, HostIssue, Impact};
+use api::vital_signs::QUORUM_DEVICE_FIX;
+use api::{HostChecks, HostIssue, Impact, IssueKind};
 use view::health::hosts::CellState;
 use view::health::{Level, State};
 use view::why::{Cause, ClusterWait, Manager, Votes};
@@ -16,7 +16,7 @@ fn report(case: &mut Case, host: usize) -> &mut HostChecks {
     &mut case.facts.hosts.as_mut().unwrap().hosts[host]
 }
 
-fn with_issue(mut case: Case, host: usize, kind: &str, impact: Impact) -> Case {
+fn with_issue(mut case: Case, host: usize, kind: IssueKind, impact: Impact) -> Case {
     report(&mut case, host).issues.push(HostIssue::new(kind, "F", impact, format!("{kind} fails"), "fix it"));
     case
 }
@@ -28,7 +28,7 @@ fn with_device(present: u32, votes: [bool; 2]) -> Case {
     case.facts.quorum = Some(quorum::Votes::counted(["node1", "node2"], count, None));
     for (host, has_vote) in votes.into_iter().enumerate() {
         report(&mut case, host).quorum_device_votes = Some(has_vote);
-        case = if has_vote { case } else { with_issue(case, host, QUORUM_DEVICE, Impact::Failed) };
+        case = if has_vote { case } else { with_issue(case, host, IssueKind::QuorumDevice, Impact::Failed) };
     }
     case
 }
@@ -36,12 +36,12 @@ fn with_device(present: u32, votes: [bool; 2]) -> Case {
 #[test]
 fn only_the_survivor_decides_about_a_failover() {
     for (kind, impact, can_fail_over, state) in [
-        (RUNTIME_DIRECTORY, Impact::Failed, Some(false), CellState::Failed),
-        (COROSYNC_DIRECTORY, Impact::Failed, Some(false), CellState::Failed),
-        (COROSYNC_DIRECTORY, Impact::Doubt, None, CellState::Warning),
-        (STATE_DIRECTORY, Impact::Doubt, None, CellState::Warning),
+        (IssueKind::RuntimeDirectory, Impact::Failed, Some(false), CellState::Failed),
+        (IssueKind::CorosyncDirectory, Impact::Failed, Some(false), CellState::Failed),
+        (IssueKind::CorosyncDirectory, Impact::Doubt, None, CellState::Warning),
+        (IssueKind::StateDirectory, Impact::Doubt, None, CellState::Warning),
         // the service is not a unit
-        (SYSTEMD, Impact::Failed, Some(true), CellState::Ready),
+        (IssueKind::Systemd, Impact::Failed, Some(true), CellState::Ready),
     ] {
         let [active, standby] =
             [ACTIVE, STANDBY].map(|host| with_issue(checked(&[], 1), host, kind, impact).health());
@@ -83,7 +83,7 @@ fn a_fence_device_must_be_reachable_from_a_survivor() {
         let resources = format!(r#"{A}<primitive id="F" class="stonith" type="fence_x"/>"#);
         let mut case = Case { options: String::new(), resources, ..checked(&[], 1) };
         case.facts.ways.insert("node1".into(), ways.iter().map(|it| vec![it.to_string()]).collect());
-        with_issue(case, host, FENCE_DEVICE, Impact::Failed).health().can_fail_over() == Some(false)
+        with_issue(case, host, IssueKind::FenceDevice, Impact::Failed).health().can_fail_over() == Some(false)
     };
     assert_eq!(
         [is_blocked(STANDBY, &["F"]), is_blocked(ACTIVE, &["F"]), is_blocked(STANDBY, &["F", "G"])],
@@ -114,7 +114,7 @@ fn a_stale_node_knows_nothing_else() {
 
 #[test]
 fn a_stale_peer_is_a_problem() {
-    let health = with_issue(checked(&[], 1), STANDBY, STALE, Impact::Outage).health();
+    let health = with_issue(checked(&[], 1), STANDBY, IssueKind::Stale, Impact::Outage).health();
     assert_eq!(
         (health.verdict().as_str(), health.can_fail_over()),
         ("1 problem: on node2, stale fails", None)

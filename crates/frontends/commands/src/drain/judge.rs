@@ -5,6 +5,7 @@ use crate::{Problem, clock, exit};
 use api::{HostIssue, Impact};
 use cib::options::NoQuorumPolicy;
 use cib::value::Role;
+use view::health::effects::{Effects, OnDrain};
 use view::health::hosts::Table;
 use view::preview::{Preview, Trial};
 
@@ -48,7 +49,7 @@ pub fn drain(now: &Snapshot, mut trial: Trial, hosts: Hosts<'_>, node: &str) -> 
         reasons.extend(lost.iter().map(|id| no_place(id, &preview)));
         of_replicas(now, node, &mut reasons, &mut warnings);
         reasons.extend(of_targets(now, &preview, hosts));
-        reasons.extend(hosts.issues(now, node, |it| it.kind == "boot"));
+        reasons.extend(hosts.issues(now, node, matters_at_reboot));
     }
     refuse(&format!("{node} cannot be drained safely"), reasons)?;
     warnings.extend(
@@ -60,7 +61,11 @@ pub fn drain(now: &Snapshot, mut trial: Trial, hosts: Hosts<'_>, node: &str) -> 
 
 /// What would not start on a node.
 pub fn fitness(now: &Snapshot, hosts: Hosts<'_>, node: &str) -> Vec<String> {
-    hosts.issues(now, node, |it| it.impact >= Impact::Doubt || it.kind == "boot")
+    hosts.issues(now, node, |it| it.impact >= Impact::Doubt || matters_at_reboot(it))
+}
+
+fn matters_at_reboot(issue: &HostIssue) -> bool {
+    Effects::of(issue).drain == OnDrain::BeforeReboot
 }
 
 /// Nodes that are drained count as lost: each may reboot at any time.
@@ -158,10 +163,11 @@ fn of_targets(now: &Snapshot, preview: &Preview, hosts: Hosts<'_>) -> Vec<String
                 cell.decisive().filter(counts).filter_map(|it| hosts.describe(&service.resource, node, it)),
             );
             // only the node that has the storage can test the configuration on it
-            if cell.issues.iter().any(|it| it.kind == "test" && it.impact == Impact::Elsewhere) {
+            let needs_storage = |it: &HostIssue| Effects::of(it).drain == OnDrain::AlsoOnActiveNode;
+            if cell.issues.iter().any(|it| needs_storage(it) && it.impact == Impact::Elsewhere) {
                 for (active, cell) in service.before.keys().filter_map(|it| row?.nodes.get_key_value(it)) {
                     let failed =
-                        cell.issues.iter().filter(|it| it.kind == "test" && it.impact == Impact::Failed);
+                        cell.issues.iter().filter(|it| needs_storage(it) && it.impact == Impact::Failed);
                     reasons.extend(failed.filter_map(|it| hosts.describe(&service.resource, active, it)));
                 }
             }
@@ -182,7 +188,7 @@ impl Hosts<'_> {
     }
 
     fn describe(&self, id: &str, node: &str, issue: &HostIssue) -> Option<String> {
-        let is_difference = issue.impact == Impact::Doubt && matches!(&*issue.kind, "config" | "unit");
+        let is_difference = issue.impact == Impact::Doubt && Effects::of(issue).drain == OnDrain::Difference;
         let option = if is_difference { "; or use --allow-differences" } else { "" };
         (!is_difference || !self.allow_differences)
             .then(|| format!("{id} on {node}: {} ({}{option})", issue.text, issue.fix))

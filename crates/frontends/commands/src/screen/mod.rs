@@ -190,7 +190,7 @@ impl Screen<'_> {
         let mut lines = wrap(&what, columns, if is_tight { 2 } else { 4 });
         let mut details = it.consequences(self.health);
         if details.is_empty()
-            && root.cause.as_ref().is_some_and(|it| it.issue_kind().is_some())
+            && root.cause.as_ref().is_some_and(|it| it.issue().is_some())
             && !it.resources.is_empty()
         {
             details.push(format!("Affects: {}", abridged(it.resources.iter().cloned(), ", ")));

@@ -108,7 +108,7 @@ pub fn risks(scene: &Scene) -> Vec<Attention> {
 fn problem(it: &Problem, scene: &Scene) -> Attention {
     let mut root = listed(&it.root, scene);
     // a host's finding has no button, but the fail count that it stands for has
-    if it.root.cause.as_ref().is_some_and(|it| it.issue_kind().is_some() && !it.is_second_copy()) {
+    if it.root.cause.as_ref().is_some_and(|it| it.issue().is_some() && !it.is_second_copy()) {
         let failed = scene.fail_counts.iter().find(|count| it.resources.contains(&count.resource));
         root.offer = failed.and_then(|count| offer(Remedy::ReviewFailures(count.resource.clone()), scene));
     }

@@ -105,7 +105,7 @@ fn row(scene: &Scene, node: &NodeStatus, members: &[Member]) -> NodeRow {
             NodeKind::Cluster => "member",
         },
         addresses: member.map(|it| it.addresses.clone()).unwrap_or_default(),
-        dead_links: issues.filter(|it| it.kind == "link").map(|it| it.text.clone()).collect(),
+        dead_links: issues.filter(|it| it.is(api::IssueKind::Link)).map(|it| it.text.clone()).collect(),
         drained: node.standby && commands::drain::mark::Mark::of(&scene.shown, &node.name).is_some(),
         standby: node.standby,
         maintenance: node.maintenance,

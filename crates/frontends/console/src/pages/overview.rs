@@ -159,11 +159,9 @@ fn add_health(row: &mut Row, scene: &Scene) {
             // it runs, but serves nobody
             row.tone = Tone::Bad;
             row.note = service.obstacles.first().map(|it| scene.mask.text(&it.short()));
-        } else if health
-            .risks
-            .iter()
-            .any(|it| it.cause.issue_kind() == Some("second-copy") && it.resources.contains(&service.id))
-        {
+        } else if health.risks.iter().any(|it| {
+            it.cause.issue_kind() == Some(api::IssueKind::SecondCopy) && it.resources.contains(&service.id)
+        }) {
             row.tone = row.tone.max(Tone::Notable);
             row.note.get_or_insert_with(|| "had a second copy".to_owned());
         }
@@ -221,7 +219,7 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
         }
         _ if !bad.is_empty() => return (Tone::Notable, format!("{}.", bad.join("; "))),
         _ if health.services.is_empty() => (Tone::Notable, "The cluster is up and has no services."),
-        _ if health.risks.iter().any(|it| it.cause.issue_kind() == Some("second-copy")) => {
+        _ if health.risks.iter().any(|it| it.cause.issue_kind() == Some(api::IssueKind::SecondCopy)) => {
             (Tone::Notable, "A service has had a second copy: check its data.")
         }
         _ if rows.iter().any(|row| row.tone == Tone::Notable) => {

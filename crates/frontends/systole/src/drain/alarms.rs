@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use change::Configuration;
 use commands::{Problem, Session, clock};
+use view::health::effects::{Effects, OnRoll};
 use view::health::hosts::Table;
 
 pub struct Alarm {
@@ -24,7 +25,11 @@ fn all(session: &mut Session) -> Result<Vec<Alarm>, Problem> {
     let now = commands::watch::Snapshot::with(live, Configuration::new(session.cib()?));
     let mut found = Vec::new();
     for host in now.live.checks.iter().flat_map(|it| &it.hosts) {
-        let copies = host.resources.iter().flat_map(|it| &it.issues).filter(|it| it.kind == "second-copy");
+        let copies = host
+            .resources
+            .iter()
+            .flat_map(|it| &it.issues)
+            .filter(|it| Effects::of(it).roll == OnRoll::StopsIfNew);
         found.extend(copies.map(|it| alarm(&it.text, &host.node, it.text.clone())));
     }
     for it in now.live.fencing.iter().filter(|it| it.action != "on" && !it.merged) {
@@ -63,6 +68,6 @@ pub fn since(session: &mut Session, seen: &BTreeSet<String>) -> Result<Vec<Alarm
 pub fn ongoing(table: &Table) -> Vec<String> {
     let cells = table.services.iter().flat_map(|row| &row.nodes);
     let issues = cells.flat_map(|(node, cell)| cell.issues.iter().map(move |it| (node, it)));
-    let serious = issues.filter(|(_, it)| matches!(&*it.kind, "running" | "check"));
+    let serious = issues.filter(|(_, it)| Effects::of(it).roll == OnRoll::Stops);
     serious.map(|(node, it)| commands::plain(&format!("on {node}, {}", it.text)).into_owned()).collect()
 }

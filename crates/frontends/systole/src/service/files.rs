@@ -132,7 +132,7 @@ impl Files {
         let notes = reports
             .iter()
             .flat_map(|it| &it.issues)
-            .filter(|it| it.kind == view::health::hosts::SKIPPED_TEST)
+            .filter(|it| it.is(api::IssueKind::SkippedTest))
             .map(|it| &it.text);
         if self.format.is_json() {
             let files = Vec::from_iter(

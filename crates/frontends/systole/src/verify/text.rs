@@ -1,9 +1,9 @@
 //! The table of `systole verify` as text.
 
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use commands::colour::{self, Colour};
 use view::health::files::{NO_TEST, TIMED_OUT};
-use view::health::hosts::{Cell, CellState, EXCESS, Table, UNCHECKED};
+use view::health::hosts::{Cell, CellState, Table};
 use view::plain::plain;
 use view::why::{Manager, Remedy};
 
@@ -44,7 +44,7 @@ fn drill(table: &Table) -> Option<String> {
     let is_fit = |it: &Cell| it.untried && it.issues.iter().all(|it| it.impact <= Impact::Risk);
     // a service's name is shorter than those of its address and sockets
     let (id, node, _) = cells.clone().filter(|it| is_fit(it.2)).min_by_key(|it| it.0.len())?;
-    let has_data = cells.flat_map(|it| &it.2.issues).any(|it| it.kind == "local-data");
+    let has_data = cells.flat_map(|it| &it.2.issues).any(|it| it.is(IssueKind::LocalData));
     let caution =
         if has_data { "Share the local data first, or clients get the other node's data.\n" } else { "" };
     Some(format!(
@@ -91,7 +91,7 @@ fn details(table: &Table, manager: Manager) -> String {
             table.services.iter().filter_map(|row| row.nodes.get(&host.name)).flat_map(|it| &it.issues);
         all.extend(
             issues
-                .find(|it| it.kind == UNCHECKED)
+                .find(|it| it.is(IssueKind::Unchecked))
                 .map(|it| format!("{} has not been checked: {}\n", host.name, it.text)),
         );
     }
@@ -99,9 +99,9 @@ fn details(table: &Table, manager: Manager) -> String {
         table.services.iter().flat_map(|row| row.nodes.iter().map(|(node, cell)| (&row.id, node, cell)))
     {
         let title = format!("{id} on {node}");
-        for issue in cell.issues.iter().filter(|it| it.kind != UNCHECKED) {
+        for issue in cell.issues.iter().filter(|it| !it.is(IssueKind::Unchecked)) {
             let remedy = Remedy::Accept { resource: id.clone(), key: issue.key() };
-            let accept = (issue.impact >= Impact::Risk && issue.kind != EXCESS)
+            let accept = (issue.impact >= Impact::Risk && !issue.is(IssueKind::TooManyCopies))
                 .then(|| format!("     if it is intended: {}\n", remedy.command(manager)));
             all.push(lines(&title, node, issue) + &accept.unwrap_or_default());
         }
@@ -120,7 +120,7 @@ pub(super) fn alerts(table: &Table) -> String {
         let issues = String::from_iter(
             host.issues
                 .iter()
-                .filter(|it| it.kind.ends_with("alert"))
+                .filter(|it| it.is(IssueKind::Alert) || it.is(IssueKind::FailedAlert))
                 .map(|it| lines(&host.name, &host.name, it)),
         );
         match host.checked {

@@ -8,8 +8,8 @@ mod tests;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use api::{HostIssue, Impact, shell_word};
-use view::health::hosts::{DRBD_FENCING, DRBD_UNFENCING, SKIPPED_TEST, note};
+use api::{HostIssue, Impact, IssueKind, shell_word};
+use view::health::hosts::note;
 
 use crate::config;
 use crate::host::{Host, Place};
@@ -51,7 +51,12 @@ pub(crate) fn check(host: &Host, name: &str, main_file: &Path) -> Vec<HostIssue>
     match settings(host, name, main_file) {
         Ok(settings) => issues(name, &settings),
         Err(reason) => {
-            vec![note(SKIPPED_TEST, "", format!("DRBD's fence handler was not checked: {reason}"), "")]
+            vec![note(
+                IssueKind::SkippedTest,
+                "",
+                format!("DRBD's fence handler was not checked: {reason}"),
+                "",
+            )]
         }
     }
 }
@@ -125,7 +130,7 @@ fn issues(name: &str, settings: &Settings) -> Vec<HostIssue> {
     let Some((command, file)) = handler else {
         let text = format!("the DRBD resource {name} has no fence-peer handler");
         let fix = "add the fencing policy and the handlers of docs/guides/drbd-nfs.md";
-        return vec![issue(DRBD_FENCING, &own.file, &text, fix)];
+        return vec![issue(IssueKind::DrbdFencing, &own.file, &text, fix)];
     };
     let mut found = Vec::new();
     if !suspends {
@@ -134,7 +139,7 @@ fn issues(name: &str, settings: &Settings) -> Vec<HostIssue> {
             format!("the DRBD resource {name} does not suspend writes while its fence-peer handler runs");
         let fix =
             format!("set 'fencing resource-and-stonith;', and run 'drbdadm adjust {}'", shell_word(name));
-        found.push(issue(DRBD_FENCING, file, &text, &fix));
+        found.push(issue(IssueKind::DrbdFencing, file, &text, &fix));
     }
     // nothing is known about other handlers
     let Some((script, arguments)) = call_of(command, "crm-fence-peer") else { return found };
@@ -145,7 +150,7 @@ fn issues(name: &str, settings: &Settings) -> Vec<HostIssue> {
             "the fence-peer handler of {name} can time out and resume writes before the peer is fenced"
         );
         let fix = format!("add '{long}' as the last arguments of {script}, inside the quotation marks");
-        found.push(issue(DRBD_FENCING, file, &text, &fix));
+        found.push(issue(IssueKind::DrbdFencing, file, &text, &fix));
     }
     if settings.get("unfence-peer").is_none() {
         let unfence = format!("unfence-peer \"{}\";", script.replace("crm-fence-peer", "crm-unfence-peer"));
@@ -158,7 +163,7 @@ fn issues(name: &str, settings: &Settings) -> Vec<HostIssue> {
             None => (file, format!("add the handler '{unfence}'")),
         };
         found.push(issue(
-            DRBD_UNFENCING,
+            IssueKind::DrbdUnfencing,
             file,
             &format!("the DRBD resource {name} has no unfence-peer handler"),
             &fix,

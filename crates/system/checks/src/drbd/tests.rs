@@ -50,7 +50,7 @@ fn the_guide_passes_and_its_earlier_handlers_do_not() {
 
     let old = file.replace(FENCE, SHORT).replace("unfence-peer \"", "after-resync-target \"");
     let [fence, unfence] = &issues_of(&[("r0.res", &old)])[..] else { panic!("two issues are expected") };
-    assert_eq!((&*fence.kind, fence.impact), (DRBD_FENCING, Impact::Risk));
+    assert_eq!((fence.known_kind(), fence.impact), (Some(api::IssueKind::DrbdFencing), Impact::Risk));
     assert!(fence.fix.starts_with("in r0.res, add '--timeout 31536000 --dc-timeout 31536000'"), "{fence:?}");
     assert!(unfence.fix.contains(UNFENCE) && unfence.fix.contains("after-resync-target"), "{unfence:?}");
 }
@@ -114,7 +114,7 @@ fn a_file_that_is_not_understood_gives_a_note() {
     ] {
         let found = issues_of(&[("r0.res", text)]);
         assert!(
-            matches!(&found[..], [it] if it.kind == SKIPPED_TEST && it.text.contains(reason)),
+            matches!(&found[..], [it] if it.is(api::IssueKind::SkippedTest) && it.text.contains(reason)),
             "{found:?}"
         );
     }

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use change::Configuration;
 use change::unit_settings::PART_OF;
-use view::health::hosts::{SKIPPED_TEST, note};
+use view::health::hosts::note;
 
 use super::{Entry, Files, Seeds, policy, search};
 use crate::host::Host;
@@ -95,9 +95,14 @@ impl Service {
             let mut seeds = resource.seeds.clone();
             seeds.added.extend(rows.map(|it| it.subject.clone()));
             let files = search::run(&host, &seeds, search::unit_of(&seeds).as_ref());
-            let unit_key =
-                HostIssue::new("unit", resource.unit.as_deref().unwrap_or_default(), Impact::Doubt, "", "")
-                    .key();
+            let unit_key = HostIssue::new(
+                IssueKind::Unit,
+                resource.unit.as_deref().unwrap_or_default(),
+                Impact::Doubt,
+                "",
+                "",
+            )
+            .key();
             if resource.accepted.contains(&unit_key) {
                 service.excluded.extend(files.of_unit.iter().map(|it| it.display().to_string()));
                 service.excluded.extend(resource.unit.iter().map(|it| format!("/etc/systemd/system/{it}.d")));
@@ -181,7 +186,7 @@ impl Service {
             found.extend(crate::active::issues(id, call).await);
         }
         if !self.resources.is_empty() && self.resources.iter().all(|it| it.1.tests.is_empty()) {
-            found.push(note(SKIPPED_TEST, "", view::health::files::NO_TEST.to_owned(), ""));
+            found.push(note(IssueKind::SkippedTest, "", view::health::files::NO_TEST.to_owned(), ""));
         }
         found
     }

@@ -1,6 +1,6 @@
 //! The host checks.
 
-use api::{CheckAction, CheckOrder, CheckOrdered, Checks, HostChecks, HostIssue, Impact, Problem};
+use api::{CheckAction, CheckOrder, CheckOrdered, Checks, HostChecks, HostIssue, Impact, IssueKind, Problem};
 use axum::Json;
 use cluster::checks::{Action, CheckReply, CheckRequest, Listed};
 use cluster::{Reply, Request};
@@ -43,7 +43,7 @@ fn host(Listed { node, text, versions, clock_offset }: Listed) -> Option<HostChe
             if clock_offset > 0 { "ahead of" } else { "behind" }
         );
         report.issues.push(HostIssue::new(
-            "clock",
+            IssueKind::Clock,
             "",
             Impact::Risk,
             text,

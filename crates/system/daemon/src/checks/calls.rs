@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agents::{Class, Control, Outcome, Run, Status, exit_code};
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use checks::Call;
 
 use super::record::{is_running, now, reason};
@@ -14,7 +14,7 @@ use crate::api::Context;
 /// `validate-all`, and a probe.
 pub(super) async fn verify(context: &Context, id: &str, call: &Call) -> Vec<HostIssue> {
     let mut found = Vec::new();
-    let issue = |kind: &str, outcome: &Outcome| {
+    let issue = |kind: IssueKind, outcome: &Outcome| {
         let (impact, note) = match outcome.status {
             Status::TimedOut => (Impact::Unknown, ""),
             _ if call.lacks_storage => {
@@ -29,14 +29,14 @@ pub(super) async fn verify(context: &Context, id: &str, call: &Call) -> Vec<Host
     let is_valid = |it: &Outcome| {
         it.status == Status::Done && [exit_code::OK, exit_code::UNIMPLEMENTED].contains(&it.exit_code)
     };
-    found.extend(validated.filter(|it| !is_valid(it)).map(|it| issue("validation", &it)));
+    found.extend(validated.filter(|it| !is_valid(it)).map(|it| issue(IssueKind::Validation, &it)));
     if let Some(probe) = if call.probe { run(context, call, "monitor").await } else { None } {
         if is_running(&probe) {
             found.push(super::strays::issue(id));
         } else if (probe.status, probe.exit_code) != (Status::Done, exit_code::NOT_RUNNING)
             && found.is_empty()
         {
-            found.push(issue("probe", &probe));
+            found.push(issue(IssueKind::Probe, &probe));
         }
     }
     found

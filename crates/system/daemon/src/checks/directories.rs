@@ -4,8 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use api::vital_signs::{COROSYNC_DIRECTORY, RUNTIME_DIRECTORY, STATE_DIRECTORY};
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use platform::Paths;
 use rustix::fs::{Mode, OFlags, StatVfsMountFlags};
 use rustix::io::Errno;
@@ -19,7 +18,7 @@ const LEAST_FREE: u64 = 256 << 10;
 
 /// One directory, with a thread of its own: a file system that hangs holds up only that thread.
 pub(super) struct Directory {
-    kind: &'static str,
+    kind: IssueKind,
     path: PathBuf,
     requests: mpsc::Sender<oneshot::Sender<Result<(), Errno>>>,
 }
@@ -27,21 +26,24 @@ pub(super) struct Directory {
 impl Directory {
     /// Those of a node, or of a remote host. One without a thread is left out.
     pub fn all(paths: &Paths, is_member: bool, has_corosync: bool) -> Vec<Directory> {
-        let mut all = vec![(RUNTIME_DIRECTORY, paths.running.clone())];
+        let mut all = vec![(IssueKind::RuntimeDirectory, paths.running.clone())];
         if is_member {
-            all.extend([(STATE_DIRECTORY, paths.state.clone()), (STATE_DIRECTORY, paths.cib.clone())]);
+            all.extend([
+                (IssueKind::StateDirectory, paths.state.clone()),
+                (IssueKind::StateDirectory, paths.cib.clone()),
+            ]);
         }
-        all.extend(has_corosync.then(|| (COROSYNC_DIRECTORY, corosync_directory())));
+        all.extend(has_corosync.then(|| (IssueKind::CorosyncDirectory, corosync_directory())));
         all.into_iter().filter_map(|(kind, path)| Directory::new(kind, path).ok()).collect()
     }
 
-    fn new(kind: &'static str, path: PathBuf) -> io::Result<Directory> {
+    fn new(kind: IssueKind, path: PathBuf) -> io::Result<Directory> {
         let (requests, mut received) = mpsc::channel::<oneshot::Sender<_>>(1);
         let own = path.clone();
         crate::disk_thread::spawn("vitals", move || {
             while let Some(reply) = received.blocking_recv() {
                 // the request may have timed out
-                let _ = reply.send(if kind == COROSYNC_DIRECTORY {
+                let _ = reply.send(if kind == IssueKind::CorosyncDirectory {
                     write_as_corosync(&own)
                 } else {
                     write(&own)
@@ -82,12 +84,12 @@ impl Directory {
             ),
         };
         let (impact, effect) = match self.kind {
-            RUNTIME_DIRECTORY => (Impact::Failed, "starts and promotions fail"),
+            IssueKind::RuntimeDirectory => (Impact::Failed, "starts and promotions fail"),
             // its file may fit into the block that it has
-            COROSYNC_DIRECTORY if is_full => {
+            IssueKind::CorosyncDirectory if is_full => {
                 (Impact::Doubt, "Corosync may exit at the next membership change")
             }
-            COROSYNC_DIRECTORY => (Impact::Failed, "Corosync fails at the next membership change"),
+            IssueKind::CorosyncDirectory => (Impact::Failed, "Corosync fails at the next membership change"),
             _ => (Impact::Doubt, "the cluster's state is not stored"),
         };
         let path = self.path.display().to_string();
@@ -140,7 +142,7 @@ mod tests {
     async fn a_check_leaves_no_file_and_names_the_error() {
         let parent = tempfile::tempdir().unwrap();
         let path = parent.path().join("running");
-        let directory = Directory::new(RUNTIME_DIRECTORY, path.clone()).unwrap();
+        let directory = Directory::new(IssueKind::RuntimeDirectory, path.clone()).unwrap();
         let issue = directory.check().await.unwrap();
         assert!(issue.impact == Impact::Failed && issue.text.contains("No such file"), "{issue:?}");
         std::fs::create_dir(&path).unwrap();

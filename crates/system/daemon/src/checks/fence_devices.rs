@@ -11,8 +11,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use agents::{Agent, Class, Control, Outcome, Status};
-use api::vital_signs::FENCE_DEVICE;
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use cluster::fencing::device::{Device, agent_run};
 use cluster::fencing::devices::Devices;
 use cluster::ring::RingEvent;
@@ -232,7 +231,7 @@ impl FenceDevices {
             let fix = format!(
                 "check the network path to the device, and its login; then run 'systole verify {id}'"
             );
-            HostIssue::new(FENCE_DEVICE, id, Impact::Failed, text, fix)
+            HostIssue::new(IssueKind::FenceDevice, id, Impact::Failed, text, fix)
         });
         self.note(id, issue);
     }

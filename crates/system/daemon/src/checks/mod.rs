@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{HostChecks, HostIssue, Impact, ResourceChecks};
+use api::{HostChecks, HostIssue, Impact, IssueKind, ResourceChecks};
 use cluster::checks::{Action, CheckReply, CheckRequest, Cleanup, Due, Order, Report, Stamp};
 use cluster::{CibQuery, Client, Reply, Request};
 use tokio::sync::watch;
@@ -261,7 +261,7 @@ impl Checker {
             .with(|past| output.iter().filter(|_| is_complete).for_each(|it| past.compare(&it.resources)));
         self.output = output.unwrap_or_else(|reason| {
             let issue = HostIssue::new(
-                "checks",
+                IssueKind::Checks,
                 "",
                 Impact::Unknown,
                 format!("the checks could not run ({reason})"),
@@ -332,7 +332,7 @@ impl Checker {
             let peer = &peers.iter().find(|it| it.id == id)?.name;
             let text = format!("Corosync's link {link} to {peer} is down");
             Some(HostIssue::new(
-                "link",
+                IssueKind::Link,
                 &format!("{link}:{peer}"),
                 Impact::Risk,
                 text,
@@ -370,7 +370,7 @@ impl Checker {
         let mut issues = [self.output.issues.clone(), self.dead_links()].concat();
         let reported = BTreeSet::from_iter(issues.iter().map(|it| it.subject.clone()));
         let is_news = |it: &HostIssue| {
-            it.kind != "failed-alert"
+            !it.is(IssueKind::FailedAlert)
                 || self.output.alerts.contains(&it.subject) && !reported.contains(&it.subject)
         };
         issues.extend(self.record.with(|past| past.host_issues()).into_iter().filter(is_news));

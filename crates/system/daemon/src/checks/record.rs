@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Mutex;
 
 use agents::{Outcome, Run, Status, exit_code};
-use api::{HostIssue, Impact, ResourceChecks};
+use api::{HostIssue, Impact, IssueKind, ResourceChecks};
 use cluster::checks::{Cleanup, SecondCopy};
 use platform::process::boot_id;
 use serde::{Deserialize, Serialize};
@@ -215,10 +215,14 @@ impl Resource {
         let clear = format!("'systole verify --clear {id}'");
         let mut all = Vec::from_iter(self.verified.iter().flat_map(|it| it.2.clone()));
         for (operation, Failure { at, reason, .. }) in &self.failures {
-            let impact = if operation == "migration" { Impact::Risk } else { Impact::Doubt };
+            let (kind, impact) = match operation.as_str() {
+                "migration" => (IssueKind::FailedMigration, Impact::Risk),
+                "promote" => (IssueKind::FailedPromote, Impact::Doubt),
+                _ => (IssueKind::FailedStart, Impact::Doubt),
+            };
             let text = format!("the last {operation} of {id} failed ({reason}, {})", local_time(*at));
             all.push(HostIssue::new(
-                &format!("failed-{operation}"),
+                kind,
                 "",
                 impact,
                 text,
@@ -230,7 +234,7 @@ impl Resource {
                 "fix the cause, then run 'pcs resource cleanup {id}'; or move it away with 'pcs resource ban'"
             );
             HostIssue::new(
-                "restart-loop",
+                IssueKind::RestartLoop,
                 "",
                 Impact::Outage,
                 format!("{id} is in a restart loop ({count} recent failures)"),
@@ -240,13 +244,19 @@ impl Resource {
         all.extend(self.second_copy.iter().map(|it| {
             let fix =
                 format!("check the data, and what has started it outside the cluster; then run {clear}");
-            HostIssue::new("second-copy", "", Impact::Risk, format!("{it} ({})", local_time(it.at)), fix)
+            HostIssue::new(
+                IssueKind::SecondCopy,
+                "",
+                Impact::Risk,
+                format!("{it} ({})", local_time(it.at)),
+                fix,
+            )
         }));
         all.extend(self.slow().map(|(interval, timeout, longest)| {
             let [took, limit] = [longest, timeout].map(|it| it.div_ceil(1000));
             let text = format!("the monitor of {id} takes up to {took} s of its timeout of {limit} s");
             let fix = format!("find out why it is slow, or raise its timeout to {} s", took * 3);
-            HostIssue::new("slow-monitor", &format!("{}s", interval / 1000), Impact::Risk, text, fix)
+            HostIssue::new(IssueKind::SlowMonitor, &format!("{}s", interval / 1000), Impact::Risk, text, fix)
         }));
         all
     }
@@ -434,7 +444,7 @@ impl Past {
         let alerts = self.alerts.iter().map(|(path, reason)| {
             let text = format!("the last run of the alert agent {path} failed ({reason})");
             HostIssue::new(
-                "failed-alert",
+                IssueKind::FailedAlert,
                 path,
                 Impact::Risk,
                 text,
@@ -444,7 +454,7 @@ impl Past {
         let restarts = looping(&self.restarts, now()).map(|count| {
             let text = format!("the daemon keeps restarting ({count} recent restarts)");
             HostIssue::new(
-                "daemon",
+                IssueKind::Daemon,
                 "",
                 Impact::Risk,
                 text,

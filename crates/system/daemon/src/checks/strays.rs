@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use api::{HostIssue, Impact, ResourceChecks};
+use api::{HostIssue, Impact, IssueKind, ResourceChecks};
 use platform::{drop_in, unit};
 
 use super::{Record, on_disk};
@@ -11,7 +11,7 @@ use super::{Record, on_disk};
 pub(crate) fn issue(id: &str) -> HostIssue {
     let text = format!("{id} is running, but the cluster has not started it");
     let fix = format!("check the data, stop it by hand, and run 'systole verify {id}'");
-    HostIssue::new("running", "", Impact::Outage, text, fix)
+    HostIssue::new(IssueKind::Running, "", Impact::Outage, text, fix)
 }
 
 /// `reports` is in the order of `checked`. If systemd does not answer, the passive checks report that.

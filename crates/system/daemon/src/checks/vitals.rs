@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agents::systemd::Contact;
-use api::vital_signs::{DBUS, QUORUM_DEVICE, QUORUM_DEVICE_FIX, STALE, STALE_FIX, SYSTEMD};
-use api::{HostChecks, HostIssue, Impact};
+use api::vital_signs::{QUORUM_DEVICE_FIX, STALE_FIX};
+use api::{HostChecks, HostIssue, Impact, IssueKind};
 use messaging::Engine;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
@@ -90,12 +90,18 @@ impl Vitals {
         report.issues.extend(lock(&self.issues).values().cloned().chain(self.fence_devices.issues()));
         if self.is_stale.load(Ordering::Relaxed) {
             let text = "the cluster's messages do not arrive, probably because of the network";
-            report.issues.push(HostIssue::new(STALE, "", Impact::Outage, text, STALE_FIX));
+            report.issues.push(HostIssue::new(IssueKind::Stale, "", Impact::Outage, text, STALE_FIX));
         }
         report.quorum_device_votes = *lock(&self.has_device_vote);
         if report.quorum_device_votes == Some(false) {
             let text = "the quorum device gives no vote";
-            report.issues.push(HostIssue::new(QUORUM_DEVICE, "", Impact::Failed, text, QUORUM_DEVICE_FIX));
+            report.issues.push(HostIssue::new(
+                IssueKind::QuorumDevice,
+                "",
+                Impact::Failed,
+                text,
+                QUORUM_DEVICE_FIX,
+            ));
         }
     }
 
@@ -129,13 +135,13 @@ impl Vitals {
         let (kind, impact, text, fix) = match contact {
             Contact::Works => return None,
             Contact::WithoutBus => (
-                DBUS,
+                IssueKind::Dbus,
                 Impact::Doubt,
                 "D-Bus does not answer, so units are controlled through systemd's private socket",
                 "see 'systemctl status dbus'; units that need the bus cannot start",
             ),
             Contact::None => (
-                SYSTEMD,
+                IssueKind::Systemd,
                 Impact::Failed,
                 "systemd does not answer, so units cannot be started",
                 "see 'systemctl is-system-running' and the journal",

@@ -5,7 +5,7 @@ use std::io;
 use std::sync::{Arc, Mutex};
 
 use agents::systemd::units::Unit;
-use api::{HostChecks, HostIssue, Impact, Severity};
+use api::{HostChecks, HostIssue, Impact, IssueKind, Severity};
 use change::Configuration;
 use change::unit_settings::UnitSettings;
 use platform::unit_guard::{self, Guards};
@@ -89,7 +89,7 @@ impl Keeper {
                 ),
             };
             if let Some(resource) = report.resources.iter_mut().find(|it| it.id == *id) {
-                resource.issues.push(HostIssue::new("guard", "", Impact::Risk, text, fix));
+                resource.issues.push(HostIssue::new(IssueKind::Guard, "", Impact::Risk, text, fix));
             }
         }
     }
@@ -121,7 +121,7 @@ fn reconcile(guarded: &[UnitSettings], unguarded: &[String], needs_reload: &mut 
         if !is_removed && let Err(text) = guards.release(unit) {
             let fix =
                 format!("to let it start without the cluster, run '{}'", unit_guard::removal_command(unit));
-            found.left.push(HostIssue::new("guard-left", unit, Impact::Risk, text, fix));
+            found.left.push(HostIssue::new(IssueKind::GuardLeft, unit, Impact::Risk, text, fix));
         }
     }
     if *needs_reload || guards.installed() != before {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::Duration;
 
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 use serde::{Deserialize, Serialize};
 
 use super::client::Failure;
@@ -73,7 +73,7 @@ impl State {
             Failure::Unusable(reason) => {
                 let text = format!("the service check of {id} cannot run ({reason})");
                 Some(HostIssue::new(
-                    "check-unusable",
+                    IssueKind::CheckUnusable,
                     "",
                     Impact::Risk,
                     text,
@@ -85,7 +85,7 @@ impl State {
                 let kept = if self.has_passed { "" } else { ", and is kept running" };
                 let text = format!("{id} fails its check {} ({failure}){kept}", api::mask_urls(check));
                 let fix = format!("repair the service, or correct the check with {command}");
-                Some(HostIssue::new("check", "", Impact::Outage, text, fix))
+                Some(HostIssue::new(IssueKind::Check, "", Impact::Outage, text, fix))
             }
         }
     }

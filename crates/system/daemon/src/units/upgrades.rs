@@ -9,14 +9,14 @@ use std::time::Duration;
 
 use agents::systemd::Activity;
 use agents::{Outcome, Run, Status, exit_code};
-use api::{HostIssue, Impact, Severity};
+use api::{HostIssue, Impact, IssueKind, Severity};
 use change::unit_settings::{UnitSettings, default_upgrade_wait};
 use cluster::Input;
 use cluster::watch::{Alarm, WatchKind, WatchReport};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
-use view::health::hosts::{PACKAGE_UPGRADE, RUNS_AFTER_UPGRADE, STOPPED_FOR_UPGRADE};
+use view::health::hosts::{RUNS_AFTER_UPGRADE, STOPPED_FOR_UPGRADE};
 use view::health::last_copy::Placement;
 
 use super::Units;
@@ -67,7 +67,7 @@ fn issue(id: &str, left: Duration) -> HostIssue {
     let end = jiff::Timestamp::now().as_second().saturating_add_unsigned(left.as_secs());
     let end = cib::iso8601::DateTime::from_timestamp(end, platform::zone::offset_at(end));
     HostIssue::new(
-        PACKAGE_UPGRADE,
+        IssueKind::PackageUpgrade,
         "",
         Impact::Outage,
         format!("{id} {STOPPED_FOR_UPGRADE}, and its recovery waits until {end} at the latest"),

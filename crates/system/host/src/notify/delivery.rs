@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
-use api::{HostIssue, Impact};
+use api::{HostIssue, Impact, IssueKind};
 
 use super::{Entry, Message, Receivers, Target, mail, webhook};
 use crate::{Places, files};
@@ -42,7 +42,7 @@ pub(super) fn send(places: &Places, name: &str, target: &Target, message: &Messa
     let issue = result.as_ref().err().map(|error| {
         let text = format!("a message to the receiver {name} could not be delivered ({error})");
         HostIssue::new(
-            "notification",
+            IssueKind::Notification,
             name,
             Impact::Risk,
             text,
