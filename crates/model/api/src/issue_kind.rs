@@ -159,6 +159,8 @@ kinds! {
     UnitStop = "unit-stop",
     /// A timeout of the resource is shorter than its unit's.
     UnitTimeout = "unit-timeout",
+    /// A configuration test or the search for missing libraries could not be run.
+    Untested = "untested",
     /// A user does not exist.
     User = "user",
     /// A user who owns data on shared storage has other numbers than on the active node.

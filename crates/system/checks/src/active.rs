@@ -29,7 +29,7 @@ pub struct Test {
     pub program: String,
     pub arguments: Vec<String>,
     pub user: Option<String>,
-    /// It is skipped where the program or the user does not exist.
+    /// A missing program or user gives only a note.
     pub optional: bool,
     pub is_built_in: bool,
 }
@@ -54,10 +54,14 @@ async fn run(
     process::execute(&spec, Control::default()).await
 }
 
-/// The standard output, also after a failure. `words` may begin with variables.
+/// `words` may begin with variables.
+async fn run_as_nobody(words: &[&str]) -> Ended {
+    run("/usr/bin/env", &[&["--chdir=/", "--"], words].concat(), None, Some(NOBODY)).await
+}
+
+/// The standard output, also after a failure.
 async fn output(words: &[&str]) -> String {
-    let ended = run("/usr/bin/env", &[&["--chdir=/", "--"], words].concat(), None, Some(NOBODY)).await;
-    String::from_utf8_lossy(&ended.stdout).into_owned()
+    String::from_utf8_lossy(&run_as_nobody(words).await.stdout).into_owned()
 }
 
 /// The missing libraries and the failed tests. Their texts quote programs, and may have secrets.
@@ -80,7 +84,7 @@ pub async fn issues(id: &str, call: &Call) -> Vec<HostIssue> {
 async fn result_of(id: &str, test: &Test, call: &Call) -> Option<HostIssue> {
     let issue = run_isolated(id, test, call, false).await?;
     let may_need_root = !test.is_built_in && test.user.is_none() && call.unit.is_some();
-    if !may_need_root || issue.impact == Impact::Unknown {
+    if !may_need_root || issue.impact == Impact::Unknown || issue.is(IssueKind::SkippedTest) {
         return Some(issue);
     }
     match run_isolated(id, &Test { user: Some("root".to_owned()), ..test.clone() }, call, true).await {
@@ -118,7 +122,12 @@ async fn libraries(id: &str, program: &Path, call: &Call) -> Vec<HostIssue> {
     let is_packaged = program.starts_with("/usr") && !program.starts_with("/usr/local");
     let Some(path) = call.library_path.as_deref().or(is_packaged.then_some("")) else { return Vec::new() };
     let name = program.to_string_lossy();
-    let listed = output(&[&format!("LD_LIBRARY_PATH={path}"), "ldd", &name]).await;
+    let ended = run_as_nobody(&[&format!("LD_LIBRARY_PATH={path}"), "ldd", &name]).await;
+    if !matches!(ended.end, End::Exited(_)) {
+        let text = format!("the libraries of {name} were not checked, because ldd did not finish");
+        return vec![note(IssueKind::Untested, &name, text, &format!("run 'systole verify {id}' again"))];
+    }
+    let listed = String::from_utf8_lossy(&ended.stdout);
     let missing =
         BTreeSet::from_iter(listed.lines().filter_map(|it| it.trim().strip_suffix(" => not found")));
     let issue = |library| {
@@ -161,19 +170,22 @@ fn judge(id: &str, test: &Test, call: &Call, ended: &Ended) -> Option<HostIssue>
             format!("fix that, then run 'systole verify {id}'"),
         ))
     };
-    let unusable =
-        |reason: &str| issue(Impact::Risk, &format!("cannot run: {reason}")).filter(|_| !test.optional);
+    let unusable = |reason: &str| match test.optional {
+        true => Some(note(
+            IssueKind::SkippedTest,
+            name,
+            format!("the configuration test '{command}' is not available: {reason}"),
+            "",
+        )),
+        false => issue(Impact::Risk, &format!("cannot run: {reason}")),
+    };
     let said = errors(ended);
     if let Some(reason) = matches!(ended.end, End::Exited(1..)).then(|| sandbox_limit(&said)).flatten() {
         if reason.starts_with(NO_USER) {
             return unusable(&reason);
         }
-        return Some(note(
-            IssueKind::SkippedTest,
-            name,
-            format!("the configuration test '{command}' was skipped: {reason}"),
-            "",
-        ));
+        let text = format!("the configuration test '{command}' was skipped: {reason}");
+        return Some(note(IssueKind::Untested, name, text, "run the test by hand, or try a start there"));
     }
     // nginx tries to bind its addresses
     let lacks_address = call.probe
@@ -281,7 +293,8 @@ mod tests {
             result("sh", "echo Warning; echo bad line; false", true, Call::default()).await.unwrap();
         assert!(impact == Impact::Failed && text.ends_with("fails: bad line"), "{text}");
         assert_eq!(result("no-such-program", "", false, Call::default()).await.unwrap().0, Impact::Risk);
-        assert_eq!(result("no-such-program", "", true, Call::default()).await, None);
+        let (impact, text) = result("no-such-program", "", true, Call::default()).await.unwrap();
+        assert!(impact == Impact::Elsewhere && text.contains("is not available"), "{text}");
     }
 
     #[tokio::test]

@@ -228,7 +228,11 @@ pub async fn run(input: Input) -> Result<Output, String> {
         let fingerprint = format!("{FINGERPRINT_VERSION}{}", hex::encode(config::digest(state.as_bytes())));
         found.issues.extend(risks);
         found.items.extend(owners);
-        let is_partial = files.untested.contains(view::health::files::TIMED_OUT);
+        found.issues.extend(files.gap.map(|(text, fix)| note(IssueKind::Search, "files", text, fix)));
+        if listeners.is_none() && it.unit.is_some() {
+            let text = "the list of listening ports has timed out, so its ports were not compared".to_owned();
+            found.issues.push(note(IssueKind::Search, "ports", text, "run 'systole verify' again"));
+        }
         found
             .issues
             .extend(files.untested.into_iter().map(|text| note(IssueKind::SkippedTest, "", text, "")));
@@ -241,7 +245,7 @@ pub async fn run(input: Input) -> Result<Output, String> {
             configuration: (!files.digest.is_empty()).then_some((files.digest, files.changed_ms)),
             files: signed(files.items),
             fingerprint,
-            is_partial,
+            is_partial: files.has_timed_out,
             call: it.call.map(|call| Call {
                 has_config: files.has_config,
                 programs: found.programs,
@@ -253,30 +257,30 @@ pub async fn run(input: Input) -> Result<Output, String> {
     Ok(Output {
         issues,
         notes,
-        listeners,
         resources: checked.collect(),
+        listeners: listeners.unwrap_or_default(),
         alerts: wanted.alerts.into_iter().map(|it| it.subject).collect(),
         scripts: signed(scripts),
         hanging,
     })
 }
 
-/// None if no resource is a unit.
+/// Empty if no resource is a unit, and `None` after a timeout.
 async fn listeners(
     host: &Host,
     resources: &[needs::Resource],
     results: &BTreeMap<Need, Found>,
-) -> Vec<api::Listener> {
+) -> Option<Vec<api::Listener>> {
     let unit = |it: &needs::Resource| {
         Some((it.needs.iter().find_map(|need| results[need].context.as_ref())?.name.clone(), it.id.clone()))
     };
     let (units, own) =
         (BTreeMap::from_iter(resources.iter().filter_map(unit)), host.filter.host_words.clone());
     if units.is_empty() {
-        return Vec::new();
+        return Some(Vec::new());
     }
     let list = agents::worker::run(move || ports::listeners(&units, &own));
-    tokio::time::timeout(PORTS_TIMEOUT, list).await.unwrap_or_default()
+    tokio::time::timeout(PORTS_TIMEOUT, list).await.ok()
 }
 
 /// Also returns the subjects that did not answer in time.

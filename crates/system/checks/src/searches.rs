@@ -1,4 +1,4 @@
-//! Runs the searches for the resources' files beside the other passive checks. One that hangs only leaves a note.
+//! Runs the searches for the resources' files beside the other passive checks. One that hangs makes only its own service unknown.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -37,13 +37,14 @@ pub(crate) async fn run(
         };
         let mut report = found.unwrap_or_else(|| {
             hanging.insert(subject);
-            Report { untested: [TIMED_OUT.to_owned()].into(), ..Report::default() }
+            let fix = "look for a hanging mount, then run 'systole verify' again";
+            Report { gap: Some((TIMED_OUT.to_owned(), fix)), has_timed_out: true, ..Report::default() }
         });
         if count + report.items.len() > MAX_ITEMS {
             report.items.clear();
-            report
-                .untested
-                .insert("the services have too many files, so its files were not compared".to_owned());
+            let text = "the services have too many files, so its files were not compared".to_owned();
+            report.gap =
+                Some((text, "leave some out with 'systole service files SERVICE --exclude DIRECTORY'"));
         }
         count += report.items.len();
         reports.insert(id, report);

@@ -28,6 +28,9 @@ pub enum OnReadiness {
     ByImpact,
     /// It is only shown, as a note of its cell.
     Note,
+    /// A check was skipped or cut short, so the failover is unknown. Hosts report such a finding with the lowest impact, because
+    /// any other would block a drain in releases that do not know its kind.
+    Incomplete,
     /// A finding about a host, which counts against every service there.
     AllServices,
     /// A finding about a host, which counts against the systemd units there.
@@ -47,6 +50,8 @@ pub enum OnDrain {
     AlsoOnActiveNode,
     /// It blocks on the node that is taken out or brought back, because that node may reboot.
     BeforeReboot,
+    /// It never blocks, but `drain` prints it for a node that would get the service.
+    Warns,
 }
 
 /// What a finding means for a roll, besides its effect on each drain.
@@ -116,7 +121,10 @@ fn row(kind: IssueKind) -> Effects {
         }
 
         // checks without a result
-        Kind::Checks | Kind::Search | Kind::Table | Kind::Timeout | Kind::Unchecked => USUAL,
+        Kind::Checks | Kind::Table | Kind::Timeout | Kind::Unchecked => USUAL,
+        Kind::Search | Kind::Untested => {
+            Effects { readiness: OnReadiness::Incomplete, drain: OnDrain::Warns, ..USUAL }
+        }
         Kind::SkippedTest => Effects { readiness: OnReadiness::Note, ..USUAL },
 
         // how a resource is set up

@@ -99,6 +99,14 @@ pub(super) fn differences(
         let fix = format!("'systole service files {id} --exclude DIRECTORY' leaves some out");
         found.push(HostIssue::new(IssueKind::Search, "files", Impact::Unknown, text, fix));
     }
+    // what the active node has not examined cannot be compared
+    let gaps = active.issues.iter().filter(|it| it.is(IssueKind::Search) || it.is(IssueKind::Timeout));
+    found.extend(gaps.map(|it| HostIssue {
+        impact: Impact::Unknown,
+        text: format!("the comparison with {node} is incomplete: there, {}", it.text),
+        fix: format!("see the finding of {node}"),
+        ..it.clone()
+    }));
     found
 }
 

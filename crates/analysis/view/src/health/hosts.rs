@@ -6,7 +6,7 @@ use api::{HostIssue, Impact, IssueKind, ResourceChecks};
 use scheduler::model::{Id, NodeId};
 use serde::Serialize;
 
-use super::effects::{Effects, OnReadiness};
+use super::effects::{Effects, OnDrain, OnReadiness};
 use super::service::serves_on;
 use super::subjects::{self, Subjects};
 use super::{differences, files};
@@ -73,7 +73,7 @@ pub struct Cell {
 impl Cell {
     /// The issues that can speak against a drain or roll.
     pub fn decisive(&self) -> impl Iterator<Item = &HostIssue> {
-        self.issues.iter().filter(|it| !self.searched.contains(it))
+        self.issues.iter().filter(|it| !self.searched.contains(it) && Effects::of(it).drain != OnDrain::Warns)
     }
 }
 
@@ -161,7 +161,7 @@ pub fn pulled_in(unit: &str, other: &str) -> HostIssue {
     HostIssue::new(IssueKind::PulledIn, other, Impact::Risk, text, fix)
 }
 
-/// An issue that becomes a note of its cell. It has the lowest impact, so that it blocks nothing in an older release either.
+/// An issue whose effect only its kind decides. It has the lowest impact, so that it blocks nothing in an older release.
 pub fn note(kind: IssueKind, subject: &str, text: String, fix: &str) -> HostIssue {
     HostIssue::new(kind, subject, Impact::Elsewhere, text, fix)
 }
@@ -213,6 +213,10 @@ impl Table {
             let cell = |node: NodeId| {
                 let own = report(node);
                 let mut issues = own.as_ref().map_or_else(|it| vec![it.clone()], |it| it.issues.clone());
+                for it in issues.iter_mut().filter(|it| Effects::of(it).readiness == OnReadiness::Incomplete)
+                {
+                    it.impact = it.impact.max(Impact::Unknown);
+                }
                 issues.extend(super::client_links::issue(
                     &model.nodes[node],
                     &subject.id,

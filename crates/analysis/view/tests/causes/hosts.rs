@@ -76,6 +76,33 @@ fn the_verdict_follows_the_impact_of_what_the_standby_reports() {
 }
 
 #[test]
+fn a_check_that_was_skipped_or_cut_short_makes_the_failover_unknown_but_blocks_no_drain() {
+    // the kind, the host that reports it, and whether the service can fail over
+    for (kind, host, can_fail_over) in [
+        (IssueKind::Untested, 1, None),
+        (IssueKind::Search, 1, None),
+        (IssueKind::Search, 0, None),
+        (IssueKind::Timeout, 0, None),
+        (IssueKind::Untested, 0, Some(true)),
+        (IssueKind::SkippedTest, 1, Some(true)),
+    ] {
+        let issue = view::health::hosts::note(kind, "a", "it did not run".to_owned(), "");
+        let mut case = checked(&[], 1);
+        case.facts.hosts.as_mut().unwrap().hosts[host].resources[0].issues.push(issue.clone());
+        let health = case.health();
+        assert_eq!(health.can_fail_over(), can_fail_over, "{kind} {host}");
+        let cell = &health.hosts.as_ref().unwrap().services[0].nodes["node2"];
+        assert_eq!(cell.decisive().count(), 0, "{kind} {host}");
+        if can_fail_over.is_none() {
+            assert_eq!((health.level(), cell.state.name()), (Level::Unknown, "unknown"));
+            assert!(health.verdict().contains("it did not run"), "{}", health.verdict());
+        }
+        case.resources = dummy("A", &meta("m", &[("accepted-findings", &issue.key())]));
+        assert_eq!(case.health().level(), Level::Ok, "{kind} {host}");
+    }
+}
+
+#[test]
 fn only_a_live_cluster_needs_current_checks() {
     assert!(running().health().verdict().contains("can fail over (hosts were not checked)"));
     assert!(checked(&[], 1).health().verdict().contains("can fail over, but fencing"));

@@ -48,7 +48,7 @@ pub fn drain(now: &Snapshot, mut trial: Trial, hosts: Hosts<'_>, node: &str) -> 
     if reasons.is_empty() {
         reasons.extend(lost.iter().map(|id| no_place(id, &preview)));
         of_replicas(now, node, &mut reasons, &mut warnings);
-        reasons.extend(of_targets(now, &preview, hosts));
+        reasons.extend(of_targets(now, &preview, hosts, &mut warnings));
         reasons.extend(hosts.issues(now, node, matters_at_reboot));
     }
     refuse(&format!("{node} cannot be drained safely"), reasons)?;
@@ -149,7 +149,12 @@ fn of_replicas(now: &Snapshot, node: &str, reasons: &mut Vec<String>, warnings: 
 }
 
 /// What the nodes have found about the services that they would get.
-fn of_targets(now: &Snapshot, preview: &Preview, hosts: Hosts<'_>) -> Vec<String> {
+fn of_targets(
+    now: &Snapshot,
+    preview: &Preview,
+    hosts: Hosts<'_>,
+    warnings: &mut Vec<String>,
+) -> Vec<String> {
     let mut reasons = Vec::new();
     for service in preview.services.iter().filter(|it| !it.is_fence_device) {
         let row = hosts.table.services.iter().find(|it| it.id == service.resource);
@@ -161,6 +166,10 @@ fn of_targets(now: &Snapshot, preview: &Preview, hosts: Hosts<'_>) -> Vec<String
             };
             reasons.extend(
                 cell.decisive().filter(counts).filter_map(|it| hosts.describe(&service.resource, node, it)),
+            );
+            let incomplete = cell.issues.iter().filter(|it| Effects::of(it).drain == OnDrain::Warns);
+            warnings.extend(
+                incomplete.map(|it| format!("{} on {node}: {}", service.resource, crate::plain(&it.text))),
             );
             // only the node that has the storage can test the configuration on it
             let needs_storage = |it: &HostIssue| Effects::of(it).drain == OnDrain::AlsoOnActiveNode;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use api::CheckAction;
+use api::{CheckAction, IssueKind};
 use change::Configuration;
 use change::unit_settings::{EXCLUDED_FILES, FILES, path_list, paths};
 use checks::files::policy;
@@ -132,7 +132,12 @@ impl Files {
         let notes = reports
             .iter()
             .flat_map(|it| &it.issues)
-            .filter(|it| it.is(api::IssueKind::SkippedTest))
+            .filter(|it| {
+                matches!(
+                    it.known_kind(),
+                    Some(IssueKind::SkippedTest | IssueKind::Search | IssueKind::Untested)
+                )
+            })
             .map(|it| &it.text);
         if self.format.is_json() {
             let files = Vec::from_iter(

@@ -2,6 +2,7 @@
 
 use api::{HostIssue, Impact, IssueKind};
 use commands::colour::{self, Colour};
+use view::health::effects::{Effects, OnReadiness};
 use view::health::files::{NO_TEST, TIMED_OUT};
 use view::health::hosts::{Cell, CellState, Table};
 use view::plain::plain;
@@ -62,6 +63,7 @@ fn cell(cell: &Cell, now: i64) -> (String, Option<Colour>) {
         Some(age) => format!("ran {} days ago", age / 86_400),
     };
     match cell.state {
+        // a host with release 0.6.0 reports this only as a note
         CellState::Ready if cell.notes.iter().any(|it| it == TIMED_OUT) => {
             ("files not compared".to_owned(), Some(Colour::Yellow))
         }
@@ -101,7 +103,9 @@ fn details(table: &Table, manager: Manager) -> String {
         let title = format!("{id} on {node}");
         for issue in cell.issues.iter().filter(|it| !it.is(IssueKind::Unchecked)) {
             let remedy = Remedy::Accept { resource: id.clone(), key: issue.key() };
-            let accept = (issue.impact >= Impact::Risk && !issue.is(IssueKind::TooManyCopies))
+            let may_last =
+                issue.impact >= Impact::Risk || Effects::of(issue).readiness == OnReadiness::Incomplete;
+            let accept = (may_last && !issue.is(IssueKind::TooManyCopies))
                 .then(|| format!("     if it is intended: {}\n", remedy.command(manager)));
             all.push(lines(&title, node, issue) + &accept.unwrap_or_default());
         }

@@ -28,6 +28,9 @@ pub(crate) struct Report {
     /// Of the directories and their owners.
     pub directories: String,
     pub untested: BTreeSet<String>,
+    /// Why none of its files are compared, and what to do.
+    pub gap: Option<(String, &'static str)>,
+    pub has_timed_out: bool,
     pub has_config: bool,
 }
 
@@ -37,8 +40,12 @@ pub(crate) fn report(host: &Host, seeds: &Seeds) -> Report {
         return Report::default();
     }
     let files = search::run(host, seeds, unit.as_ref());
-    let user = unit.map(|it| it.get("User").to_owned()).filter(|it| !it.is_empty());
-    of_files(host, &files, user.as_deref(), &seeds.data)
+    let user = unit.as_ref().map(|it| it.get("User")).filter(|it| !it.is_empty());
+    let mut report = of_files(host, &files, user, &seeds.data);
+    let own_root = unit.as_ref().and_then(search::own_root).and_then(|it| report.untested.take(&it));
+    report.gap =
+        own_root.map(|text| (text, "keep that directory equal on all hosts, and accept this finding"));
+    report
 }
 
 fn item(kind: &str, path: &Path, missing: bool) -> ComparedItem {

@@ -75,6 +75,12 @@ pub(super) fn run(host: &Host, seeds: &Seeds, unit: Option<&Unit>) -> Files {
     files
 }
 
+/// The sentence for a unit whose paths are not those of the host.
+pub(super) fn own_root(unit: &Unit) -> Option<String> {
+    (!unit.get("RootDirectory").is_empty() || !unit.get("RootImage").is_empty())
+        .then(|| format!("{} has a root directory of its own, which was not searched", unit.name()))
+}
+
 /// The unit of the seeds, if systemd has it.
 pub(super) fn unit_of(seeds: &Seeds) -> Option<Unit> {
     let name = seeds.unit.as_ref().filter(|_| unit::has_systemd())?;
@@ -87,10 +93,8 @@ impl Search<'_> {
         self.open.extend(own.map(|it| (it, Origin::Own)));
         let drop_ins = Path::new("/etc/systemd/system").join(format!("{}.d", unit.name()));
         self.files.trees.insert(drop_ins);
-        if !unit.get("RootDirectory").is_empty() || !unit.get("RootImage").is_empty() {
-            self.files
-                .untested
-                .insert(format!("{} has a root directory of its own, which was not searched", unit.name()));
+        if let Some(text) = own_root(unit) {
+            self.files.untested.insert(text);
             return;
         }
         self.files.written.extend(unit.written_files());
