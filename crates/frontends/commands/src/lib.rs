@@ -26,6 +26,7 @@ pub mod lifetime;
 pub mod local_agents;
 pub mod maintenance;
 pub mod metrics;
+pub mod moves;
 pub mod observer;
 pub mod options;
 pub mod outlook;

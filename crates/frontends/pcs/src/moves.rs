@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use change::Configuration;
 use change::moves::{Way, Wish, remove, select};
+use commands::moves::{Forecast, forecast, is_fulfilled};
 use commands::outlook::Outlook;
 use commands::{Session, lifetime};
 use view::preview::Trial;
@@ -272,30 +273,18 @@ pub(crate) fn wait_and_remove(session: &mut Session, limit: Option<u64>, ids: &[
     })
 }
 
-fn is_fulfilled(wish: &Wish, cib: &xml::Document) -> Result<bool> {
-    let (outlook, id) = (Outlook::current(cib)?, &wish.resource);
-    let nodes = if wish.promoted { outlook.promoted_on(id) } else { outlook.active_on(id) };
-    Ok(!nodes.is_empty() && nodes.contains(&wish.node) == (wish.way == Way::Prefer))
-}
-
 /// Tries the move on a copy: a service is not interrupted for a move that fails or is taken back at once.
 fn check_move(configuration: &Configuration, wish: &Wish, is_strict: bool) -> Result<()> {
     let id = &wish.resource;
     let mut trial = Trial::new(configuration.document.clone(), commands::clock::now().into());
-    let mut step = |edit: &dyn Fn(&mut Configuration)| {
-        let mut copy = Configuration::new(trial.document().clone());
-        edit(&mut copy);
-        trial.replace(copy.document);
-        trial.settle();
-        is_fulfilled(wish, trial.document())
-    };
-    if !step(&|copy| wish.write(copy))? {
+    let forecast = forecast(&mut trial, wish)?;
+    if forecast == Forecast::HasNoEffect {
         return Err(format!(
             "Unable to move resource '{id}' using a location constraint: something else decides where it runs. 'systole why {id}' says what"
         )
         .into());
     }
-    if !step(&|copy| _ = remove(copy, &wish.id()))? {
+    if forecast == Forecast::IsUndone {
         return Err(Failure::from(format!(
             "Unable to ensure that moved resource '{id}' will stay on the same node after a constraint used for moving it is removed"
         ))

@@ -75,6 +75,16 @@ impl Cell {
     pub fn decisive(&self) -> impl Iterator<Item = &HostIssue> {
         self.issues.iter().filter(|it| !self.searched.contains(it) && Effects::of(it).drain != OnDrain::Warns)
     }
+
+    /// The host's report is missing or out of date.
+    pub fn is_unchecked(&self) -> bool {
+        self.issues.iter().any(|it| it.is(IssueKind::Unchecked))
+    }
+
+    /// The data directories on a local disk that were not accepted.
+    pub fn local_data(&self) -> impl Iterator<Item = &HostIssue> {
+        self.issues.iter().filter(|it| it.is(IssueKind::LocalData))
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -44,7 +44,7 @@ pub struct Add {
     /// Check the hosts and show the preview, without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask before copies are stopped, or about local data; include no further units
+    /// Do not ask before copies are stopped, or about local data; include no further units, and run no test
     #[arg(short, long)]
     yes: bool,
 }
@@ -134,7 +134,9 @@ pub(super) fn add(arguments: &Add) -> Result<(), Problem> {
     if !lines.is_empty() {
         plan.carry_out(&mut watch, "systole")?;
     }
-    report(&mut watch, &plan.id)
+    report(&mut watch, &plan.id)?;
+    let asks = !arguments.yes && std::io::stdin().is_terminal();
+    super::test::offer(&mut session, &plan.id, arguments.timeout, asks)
 }
 
 /// The preview. A service that the cluster would not start, or would move, is refused.

@@ -6,6 +6,7 @@ mod files;
 mod list;
 mod manage;
 mod sync;
+mod test;
 
 use std::process::ExitCode;
 
@@ -27,6 +28,8 @@ pub enum Command {
     List(Format),
     /// Move a service and its address to another node
     Move(manage::Move),
+    /// Start a service on each other node in turn, and report each outage
+    Test(test::Test),
     /// Stop a service, and remove it with its address, sockets and further units
     Remove(manage::Remove),
     /// Give a service another address, together with its check
@@ -43,7 +46,7 @@ impl Command {
     pub fn effect(&self) -> Effect {
         match self {
             Command::Add(_) | Command::Guard(_) => Effect::ChangesHostByPlan,
-            Command::Address(_) | Command::Sync(_) => Effect::ChangesHostByPlan,
+            Command::Address(_) | Command::Sync(_) | Command::Test(_) => Effect::ChangesHostByPlan,
             Command::Files(arguments) => arguments.effect(),
             Command::List(_) => Effect::Reads,
             Command::Move(_) | Command::Remove(_) => Effect::ChangesCib,
@@ -56,6 +59,7 @@ pub fn run(command: &Command) -> ExitCode {
         Command::Add(arguments) => finish("service add", add::add(arguments)),
         Command::List(format) => finish("service list", list::list(format)),
         Command::Move(arguments) => finish("service move", arguments.run()),
+        Command::Test(arguments) => finish("service test", arguments.run()),
         Command::Remove(arguments) => finish("service remove", arguments.run()),
         Command::Address(arguments) => finish("service address", arguments.run()),
         Command::Files(arguments) => finish("service files", arguments.run()),
