@@ -152,6 +152,12 @@ fn show(mut source: Source, sections: &Sections, arguments: &Arguments) -> Resul
     let standalone = view::findings::standalone(cluster);
     paragraphs
         .extend(standalone.map(|it| warning(format!("{}: {}", it.what, it.remedy.command(facts.manager)))));
+    paragraphs.extend(health.test_command().map(|command| {
+        format!(
+            "Standbys are untried for {}: '{command}' tries a real start on each.",
+            health.untried.join(", ")
+        )
+    }));
     paragraphs.extend(list("Remote and guest nodes", view::status::remote::lines(&status)));
     paragraphs.extend(list("Maintenance", crate::maintenance::lines(&configuration)));
     paragraphs.extend(list("Moves and bans", moves.iter().map(|it| move_line(it, &authors)).collect()));

@@ -126,6 +126,9 @@ pub struct ResourceChecks {
     /// Its configuration files have changed since it last started here.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub files_changed: bool,
+    /// With `files_changed`: whether more than certificates and keys have changed. Absent if that is unknown, and before 0.7.0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub config_changed: Option<bool>,
     /// The name and version of each package of its programs, as the last `systole verify` has found them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub packages: Vec<(String, String)>,

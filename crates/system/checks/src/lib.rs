@@ -96,6 +96,8 @@ pub struct Checked {
     pub files: Vec<(ComparedItem, Vec<String>)>,
     /// The digest of its configuration files, and their last change in epoch milliseconds. It must not leave the host.
     pub configuration: Option<(String, i64)>,
+    /// That digest without certificates and keys.
+    pub settings: String,
     /// Changes with anything that was looked at. It has no key, so it must not leave the host.
     pub fingerprint: String,
     /// The search for its files has timed out, so another fingerprint does not show a change.
@@ -243,6 +245,7 @@ pub async fn run(input: Input) -> Result<Output, String> {
             issues: found.issues,
             items: signed(found.items),
             configuration: (!files.digest.is_empty()).then_some((files.digest, files.changed_ms)),
+            settings: files.settings,
             files: signed(files.items),
             fingerprint,
             is_partial: files.has_timed_out,

@@ -57,6 +57,9 @@ pub struct Cell {
     /// It is untried because its files have changed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub files_changed: bool,
+    /// As in [`ResourceChecks`], also on the active node.
+    #[serde(skip)]
+    pub(super) config_changed: Option<bool>,
     /// Information that is not a problem, such as another package version.
     pub notes: Vec<String>,
     /// For `doctor`. Its text is among the notes.
@@ -296,6 +299,7 @@ impl Table {
                     && !active.contains(&node)
                     && !model.resources[subject.checked].is_fence_device
                     && !model.resources[subject.checked].internal;
+                let config_changed = own.as_ref().ok().and_then(|it| it.config_changed);
                 let (last_ran, verified) = own.map(|it| (it.last_ran, it.verified)).unwrap_or_default();
                 (
                     name.to_owned(),
@@ -307,6 +311,7 @@ impl Table {
                         verified,
                         untried,
                         files_changed,
+                        config_changed,
                         notes,
                         stop_risk,
                         helpers,

@@ -24,6 +24,7 @@ mod stalls;
 mod standby;
 pub(crate) mod storage;
 pub mod subjects;
+mod untried;
 mod verdict;
 mod vitals;
 
@@ -69,6 +70,8 @@ pub struct Health {
     pub risks: Vec<Finding>,
     /// `None` for a saved CIB.
     pub hosts: Option<hosts::Table>,
+    /// The services that no standby has started with their present configuration. They do not affect the level.
+    pub untried: Vec<String>,
     /// By resource id, with instance number.
     pub shortcomings: BTreeMap<String, Shortcoming>,
     pub fail_counts: Vec<FailCount>,
@@ -91,6 +94,12 @@ impl Health {
     pub fn outage(&self, service: &Service) -> Option<&Cause> {
         let mut reported = self.problems.iter().filter(|it| it.cause.issue().is_some());
         reported.find(|it| it.resources.contains(&service.id)).map(|it| &it.cause)
+    }
+
+    /// The command that tries the untried services, if there are any.
+    pub fn test_command(&self) -> Option<String> {
+        let name = if let [only] = &self.untried[..] { only.as_str() } else { "NAME" };
+        (!self.untried.is_empty()).then(|| format!("systole service test {name}"))
     }
 
     /// The waits that are not listed as problems already.
@@ -240,6 +249,7 @@ fn of_run(mut run: Run<'_>) -> Health {
         wished,
         pending,
         risks,
+        untried: table.as_ref().map(|it| untried::all(&run.model, &services, it)).unwrap_or_default(),
         hosts: table,
         addresses,
         waits: why::waits::all(&run),

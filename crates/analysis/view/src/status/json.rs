@@ -81,6 +81,9 @@ fn service(it: &Service, health: &Health) -> Value {
         "failover": readiness_as_json(&it.failover, health.facts.manager),
         "bound_to": it.bound_to,
     });
+    if health.untried.contains(&it.id) {
+        value["untried"] = true.into();
+    }
     if let Some(database) = &it.database {
         value["database"] = database.json();
     }

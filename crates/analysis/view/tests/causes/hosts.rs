@@ -255,3 +255,47 @@ fn an_untried_node_with_another_package_version_is_still_ready() {
     assert_eq!(cell.notes, ["the package a has version 1, and 0 on node1"]);
     assert!(!standby(checked(&[], 1), |_, it| it.resources[0].last_ran = Some(1)).untried);
 }
+
+/// `A` as `service add` creates it. Each host reports whether it has run there, whether its files have changed, and how.
+fn added(reports: [(bool, bool, Option<bool>); 2]) -> Case {
+    let settings = meta("m", &[("unit-guard", "true"), ("fast-detection", "true")]);
+    let mut case = checked(&[], 1);
+    case.resources = format!(r#"<primitive id="A" class="systemd" type="a">{settings}</primitive>"#);
+    for state in &mut case.states {
+        *state =
+            state.replace(r#"class="ocf" provider="pacemaker" type="Dummy""#, r#"class="systemd" type="a""#);
+    }
+    for (host, (has_run, files_changed, config_changed)) in
+        case.facts.hosts.as_mut().unwrap().hosts.iter_mut().zip(reports)
+    {
+        let it = &mut host.resources[0];
+        cib::digest::parameters([("", "systemd:a")])[..6].clone_into(&mut it.definition);
+        (it.last_ran, it.files_changed, it.config_changed) =
+            (has_run.then_some(1), files_changed, config_changed);
+    }
+    case
+}
+
+#[test]
+fn a_service_is_untried_until_a_standby_has_started_its_configuration() {
+    let (never, same) = ((false, false, None), (true, false, None));
+    let (renewed, edited, of_0_6_0) =
+        ((true, true, Some(false)), (true, true, Some(true)), (true, true, None));
+    for (reports, is_untried) in [
+        ([same, never], true),
+        ([same, same], false),
+        ([edited, edited], true),
+        ([renewed, renewed], false),
+        ([edited, of_0_6_0], true),
+        ([renewed, of_0_6_0], false),
+        ([renewed, never], true),
+    ] {
+        let health = added(reports).health();
+        assert_eq!(health.untried == ["A"], is_untried, "{reports:?}");
+        assert_eq!((health.level(), health.verdict()), (Level::Ok, checked(&[], 1).health().verdict()));
+    }
+    let mut rebooting = added([same, same]);
+    rebooting.facts.hosts.as_mut().unwrap().hosts.pop();
+    assert!(rebooting.health().untried.is_empty());
+    assert!(checked(&[], 1).health().untried.is_empty(), "it is not a service of 'service add'");
+}

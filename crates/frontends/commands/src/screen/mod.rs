@@ -162,6 +162,11 @@ impl Screen<'_> {
         for (label, items) in self.notes.iter().filter(|it| !it.1.is_empty()) {
             lines.extend(labelled(label, Some(Colour::Dim), vec![names(items, self.text_width())]));
         }
+        if let Some(command) = self.health.test_command() {
+            let room = self.text_width().saturating_sub(width(&command) + 4).max(LABEL);
+            let line = format!("{} -> {command}", names(&self.health.untried, room));
+            lines.extend(labelled("Untried", Some(Colour::Dim), vec![line]));
+        }
         lines
     }
 

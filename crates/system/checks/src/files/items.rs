@@ -25,6 +25,8 @@ pub(crate) struct Report {
     pub digest: String,
     /// The last change of that, in epoch milliseconds.
     pub changed_ms: i64,
+    /// The same digest without certificates and keys.
+    pub settings: String,
     /// Of the directories and their owners.
     pub directories: String,
     pub untested: BTreeSet<String>,
@@ -55,6 +57,7 @@ fn item(kind: &str, path: &Path, missing: bool) -> ComparedItem {
 pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BTreeSet<PathBuf>) -> Report {
     let mut report = Report { untested: files.untested.clone(), ..Report::default() };
     let (users, mut contents) = (Users::now(), Vec::new());
+    let mut settings: Vec<u8> = Vec::new();
     let owner = |data: &std::fs::Metadata| {
         users.name(data.uid()).map_or_else(|| data.uid().to_string(), str::to_owned)
     };
@@ -99,11 +102,15 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
         if entry.role.is_copied()
             && let Some((real, data)) = &found
         {
+            let start = contents.len();
             // the service does not read the script of its check
             if !path.starts_with(change::service_check::SCRIPTS) {
                 contents.extend(path.as_os_str().as_encoded_bytes().iter().chain(stable.iter().flatten()));
                 report.changed_ms = report.changed_ms.max(changed(data));
                 report.has_config |= !files.of_unit.contains(path);
+            }
+            if entry.role != Role::Certificate {
+                settings.extend_from_slice(&contents[start..]);
             }
             let need = Need { user: user.map(str::to_owned), ..Need::new(Kind::Readable, "", true) };
             if user.is_some() && crate::access::item(&need, real).is_some_and(|it| it.missing) {
@@ -135,5 +142,6 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
     }
     report.items.extend(files.data.iter().map(|it| (item(DATA, it, false), Vec::new())));
     report.digest = hex::encode(digest(&contents));
+    report.settings = hex::encode(digest(&settings));
     report
 }

@@ -85,6 +85,13 @@ fn the_search_follows_names_and_links() {
     assert_eq!(BTreeSet::from_iter(found), wanted.map(str::to_owned).into());
     let report = items::of_files(&host, &files, None, &BTreeSet::new());
     assert!(report.items.iter().all(|(it, digests)| !it.subject.starts_with("/etc") || digests.is_empty()));
+    let digests_after = |name: &str, text: &str| {
+        write(name, text);
+        let now = items::of_files(&host, &files, None, &BTreeSet::new());
+        (now.digest == report.digest, now.settings == report.settings)
+    };
+    assert_eq!(digests_after("archive/a1.pem", "-----BEGIN CERTIFICATE-----\nrenewed"), (false, true));
+    assert_eq!(digests_after("more/b.conf", "another setting"), (false, false));
 }
 
 #[test]

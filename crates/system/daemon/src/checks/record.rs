@@ -62,6 +62,11 @@ struct Resource {
     /// That digest at the last checks.
     #[serde(skip)]
     files: Option<String>,
+    /// The same two digests without certificates and keys. The first is unknown if the checks never saw the files of that start.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    started_settings: Option<String>,
+    #[serde(skip)]
+    settings: String,
     /// By operation: `start`, `promote` or `migration`.
     failures: BTreeMap<String, Failure>,
     crashes: Vec<i64>,
@@ -166,6 +171,7 @@ impl Resource {
         if is_success {
             (self.last_ran, self.verified) = (Some(now), None);
             self.started_ms = Some(jiff::Timestamp::now().as_millisecond());
+            self.started_settings = None;
             self.failures.remove(operation);
         } else {
             self.failures.insert(
@@ -196,6 +202,18 @@ impl Resource {
             self.started_with = Some(if has_read_them { digest.clone() } else { String::new() });
         }
         self.files = Some(digest.clone());
+    }
+
+    /// Call it after [`Resource::note_files`].
+    fn note_settings(&mut self, digest: &str) {
+        digest.clone_into(&mut self.settings);
+        if self.started_with == self.files {
+            self.started_settings = Some(digest.to_owned());
+        }
+    }
+
+    fn config_changed(&self) -> Option<bool> {
+        self.started_settings.as_ref().filter(|_| self.files_changed()).map(|then| *then != self.settings)
     }
 
     fn files_changed(&self) -> bool {
@@ -347,6 +365,7 @@ impl Past {
             if new.last_ran.is_none() && new.failures.is_empty() {
                 (new.last_ran, new.failures, new.crashes) = (old.last_ran, old.failures, old.crashes);
                 (new.started_with, new.started_ms) = (old.started_with, old.started_ms);
+                new.started_settings = old.started_settings;
             }
             (new.second_copy, new.copies_until) = (old.second_copy, old.copies_until);
         }
@@ -406,6 +425,7 @@ impl Past {
                 self.resources.get_mut(&it.id).zip(it.configuration.as_ref())
             {
                 known.note_files(digest, *changed_ms);
+                known.note_settings(&it.settings);
             }
         }
         // one that runs may be newer than these checks
@@ -432,6 +452,7 @@ impl Past {
         report.issues.extend(it.issues(&report.id, now()));
         (report.last_ran, report.verified) = (it.last_ran, it.verified.as_ref().map(|it| it.0));
         report.files_changed = it.files_changed();
+        report.config_changed = it.config_changed();
         report.packages.clone_from(&it.packages);
         report.monitors = it
             .monitors
@@ -549,6 +570,25 @@ mod tests {
         assert!(changed(&[("a", i64::MAX)]), "they were changed before the first checks");
         assert!(changed(&[("a", 0), ("b", 0)]));
         assert!(!changed(&[("a", 0), ("b", i64::MAX), ("a", i64::MAX)]), "the change was undone");
+    }
+
+    #[test]
+    fn a_renewed_certificate_is_not_a_change_of_the_configuration_even_after_a_restart() {
+        let ran = after(&[(0, "start", 0, 0), (1, "stop", 0, 0)]);
+        let mut past = Past { resources: [("r".to_owned(), ran)].into(), ..Past::default() };
+        for (files, settings, expected) in [("a", "x", None), ("b", "x", Some(false)), ("c", "y", Some(true))]
+        {
+            past.compare(&[checks::Checked {
+                id: "r".to_owned(),
+                configuration: Some((files.to_owned(), 0)),
+                settings: settings.to_owned(),
+                ..Default::default()
+            }]);
+            assert_eq!(past.resources["r"].config_changed(), expected, "{files}");
+            let stored = serde_json::from_str(&past.text()).unwrap();
+            past = Past::default();
+            past.inherit(stored);
+        }
     }
 
     #[test]
