@@ -19,10 +19,9 @@ pub enum Tone {
     Bad,
 }
 
-/// A group, clone, bundle or single primitive, which is as well as its worst part.
+/// A [service](change::services), which is as well as its worst part.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
-    /// See [`Health::name`].
     pub name: String,
     pub state: (Tone, String),
     /// Where it serves: of a promotable clone, the primaries.
@@ -34,11 +33,10 @@ pub struct Row {
 
 /// In the order of the configuration.
 pub fn rows(health: &Health, status: &Status) -> Vec<Row> {
-    let mut parts: BTreeMap<&str, Vec<&Service>> = BTreeMap::new();
-    health.services.iter().for_each(|it| parts.entry(&it.top).or_default().push(it));
-    let tops = status.resources.iter().map(|it| it.common());
-    let rows = tops.filter_map(|top| {
-        let parts = parts.remove(&*top.id)?;
+    let tops = BTreeMap::from_iter(status.resources.iter().map(|it| (&*it.common().id, it.common())));
+    let rows = health.named.iter().filter_map(|service| {
+        let top = tops.get(&*service.top)?;
+        let parts = Some(health.parts(service)).filter(|it| !it.is_empty())?;
         let excess = parts.iter().find_map(|it| it.excess.as_ref());
         let has = |state: State| parts.iter().any(|it| it.state == state);
         let (tone, word) = match () {
@@ -59,12 +57,14 @@ pub fn rows(health: &Health, status: &Status) -> Vec<Row> {
         let hosts = || Vec::from_iter(BTreeSet::from_iter(parts.iter().flat_map(|it| it.hosts.clone())));
         let is_up = excess.is_none() && !parts.iter().any(|it| it.is_down());
         Some(Row {
-            name: health.name(&top.id).to_owned(),
+            name: service.name.clone(),
             state: excess.map_or((tone, word.to_owned()), |it| {
                 (Tone::Bad, it.count() + if it.is_certain { "" } else { "?" })
             }),
             nodes: excess.map_or_else(hosts, |it| it.nodes.clone()),
-            addresses: health.addresses.get(&top.id).into_iter().flatten().cloned().collect(),
+            addresses: Vec::from_iter(BTreeSet::from_iter(
+                service.tops().into_iter().filter_map(|it| health.addresses.get(it)).flatten().cloned(),
+            )),
             failover: parts.iter().filter_map(|it| readiness(&it.failover)).max().filter(|_| is_up),
         })
     });
@@ -132,7 +132,7 @@ fn facts(health: &Health, status: &Status) -> impl Iterator<Item = String> {
             health
                 .services
                 .iter()
-                .filter(|it| it.excess.is_none() && is_wanted(it))
+                .filter(|it| it.excess.is_none() && health.is_noteworthy(it) && is_wanted(it))
                 .map(|it| health.name(&it.top)),
         )
     };

@@ -82,17 +82,23 @@ impl Observer for Local {
         let live = client.status_with_checks().ok()?;
         let configuration =
             Configuration::new(xml::Document::parse(&client.cib(&api::CibQuery::default()).ok()?).ok()?);
+        Some(self.view_of(&configuration, &live))
+    }
+}
+
+impl Local {
+    /// The services and nodes of a cluster with this CIB and this status.
+    pub fn view_of(&mut self, configuration: &Configuration, live: &api::Status) -> View {
         let (cib, now) = (cib::Cib::from_document(&configuration.document).0, clock::now().into());
-        let health =
-            view::health::assess(&cib, now, &crate::health::facts(&configuration, &cib, Some(&live)));
+        let health = view::health::assess(&cib, now, &crate::health::facts(configuration, &cib, Some(live)));
         let problems = findings::problems(findings::Cluster {
-            configuration: &configuration,
+            configuration,
             cib: &cib,
             health: &health,
             now,
             has_status: true,
         });
-        let scene = Scene { cib: &cib, health: &health, problems: &problems, live: &live };
+        let scene = Scene { cib: &cib, health: &health, problems: &problems, live };
         let mut nodes = scene.nodes(&self.online);
         let is_out = |it: &view::health::Finding| {
             matches!(it.cause, Cause::Node { state, .. } if state != NodeTrouble::Joining)
@@ -103,15 +109,13 @@ impl Observer for Local {
             self.worked = Some(Instant::now());
         }
         nodes.has_planned_work = self.worked.is_some_and(|it| it.elapsed() < AFTER_WORK);
-        let mut tops: BTreeMap<&str, Vec<&Service>> = BTreeMap::new();
-        // the ping of `service add --gateway` serves nobody
-        for service in health.services.iter().filter(|it| !it.top.ends_with("-gateway-clone")) {
-            tops.entry(&service.top).or_default().push(service);
-        }
-        let services = tops.iter().map(|(top, members)| scene.service(top, members, &nodes));
+        let mut named = Vec::from_iter(health.named.iter().map(|it| (it, health.parts(it))));
+        named.retain(|(_, members)| !members.is_empty());
+        named.sort_by_key(|(service, _)| &service.top);
+        let services = named.iter().map(|(service, members)| scene.service(&service.name, members, &nodes));
         let databases = health.services.iter().filter_map(|it| it.database.as_ref());
         let services = services.chain(databases.map(archiving)).collect();
-        Some(View { services, nodes })
+        View { services, nodes }
     }
 }
 
@@ -235,7 +239,8 @@ impl Scene<'_> {
         if let [host] = &service.hosts[..] { Some(on(host).unwrap_or(0)) } else { None }
     }
 
-    fn service(&self, top: &str, members: &[&Service], nodes: &Nodes) -> Observed {
+    fn service(&self, name: &str, members: &[&Service], nodes: &Nodes) -> Observed {
+        let is_among = |tops: &BTreeSet<String>| members.iter().any(|it| tops.contains(&it.top));
         let down = Vec::from_iter(
             members.iter().filter(|it| it.is_down()).flat_map(|it| &it.obstacles).map(|it| &it.cause),
         );
@@ -243,10 +248,10 @@ impl Scene<'_> {
         let blocked = Vec::from_iter(blocked.flat_map(|it| it.failover.obstacles()).map(|it| &it.cause));
         let (mut condition, causes, problem) = match () {
             () if members.iter().any(|it| it.is_down()) => {
-                (Condition::Down, down, self.problems.iter().find(|it| it.down.contains(top)))
+                (Condition::Down, down, self.problems.iter().find(|it| is_among(&it.down)))
             }
             () if !blocked.is_empty() => {
-                (Condition::NoFailover, blocked, self.problems.iter().find(|it| it.blocked.contains(top)))
+                (Condition::NoFailover, blocked, self.problems.iter().find(|it| is_among(&it.blocked)))
             }
             () => (Condition::Up, Vec::new(), None),
         };
@@ -299,7 +304,7 @@ impl Scene<'_> {
         let is_served = matches!(condition, Condition::Up | Condition::NoFailover | Condition::Planned);
         let hosts = BTreeSet::from_iter(members.iter().filter(|_| is_served).flat_map(|it| it.hosts.clone()));
         Observed {
-            name: self.health.name(top).to_owned(),
+            name: name.to_owned(),
             condition,
             hosts: Vec::from_iter(hosts),
             started: members.iter().filter_map(|it| self.started(it)).max(),

@@ -227,10 +227,9 @@ fn try_configured(watch: &mut Watch<'_>, unit: &UnitSettings) -> Result<(), Prob
 fn guard(watch: &mut Watch<'_>, arguments: &SetGuard) -> Result<(), Problem> {
     let configuration = Configuration::new(watch.session.cib()?);
     let mut units = units_of(&configuration, &arguments.name)?;
-    // as `service add` names them
-    let sockets = format!("{}-socket", arguments.name);
+    let sockets = commands::service::sockets_of(&configuration, &arguments.name);
     let is_socket = |it: &UnitSettings| {
-        it.resource.starts_with(&sockets) && it.unit.ends_with(".socket") && !units.contains(it)
+        sockets.iter().any(|socket| configuration.id(*socket) == it.resource) && !units.contains(it)
     };
     units.extend(Vec::from_iter(UnitSettings::all(&configuration).into_iter().filter(is_socket)));
     let names = Vec::from_iter(units.iter().map(|it| &*it.unit)).join(", ");

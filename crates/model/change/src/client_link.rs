@@ -3,11 +3,14 @@
 //! They only add to the score of healthy nodes. So nothing stops when no node is healthy, and nothing changes under a cluster
 //! manager that does not set the attributes.
 
-use std::collections::BTreeSet;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 pub use cib::client_link::GATEWAY_PREFIX;
 use cib::client_link::LINK_PREFIX;
+use cib::config::{self, Constraint, Resource, ResourceKind};
+use cib::rule::Condition;
 
 use crate::{Configuration, Refusal, Review, constraints, properties};
 
@@ -24,27 +27,108 @@ pub enum Follows {
     Gateway,
 }
 
+impl Follows {
+    fn prefix(self) -> &'static str {
+        match self {
+            Follows::Link => LINK_PREFIX,
+            Follows::Gateway => GATEWAY_PREFIX,
+        }
+    }
+}
+
+/// A location constraint that tests the attribute of a link or a gateway.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NetworkRule {
+    pub constraint: String,
+    pub attribute: String,
+    pub follows: Follows,
+    /// The id of the address resource. It is the end of the attribute's name. After a rename, that names no resource any more, and
+    /// the constraint's own resource is meant.
+    pub address: String,
+}
+
+impl NetworkRule {
+    pub fn is_named_after_address(&self) -> bool {
+        self.attribute.strip_prefix(self.follows.prefix()) == Some(&self.address)
+    }
+}
+
+pub fn rules(configuration: &config::Configuration) -> Vec<NetworkRule> {
+    let mut all = Vec::new();
+    let ids = LazyCell::new(|| BTreeSet::from_iter(configuration.resources.iter().flat_map(ids_in)));
+    for constraint in &configuration.constraints {
+        let Constraint::Location(location) = constraint else { continue };
+        let mut tested = Vec::from_iter(location.rule.iter().flat_map(|it| attributes_in(&it.conditions)));
+        tested.dedup();
+        for (attribute, follows) in tested.iter().flat_map(|it| [(it, Follows::Link), (it, Follows::Gateway)])
+        {
+            let Some(named) = attribute.strip_prefix(follows.prefix()) else { continue };
+            all.push(NetworkRule {
+                constraint: location.id.to_string(),
+                attribute: (*attribute).to_owned(),
+                follows,
+                address: location.rsc.as_deref().filter(|_| !ids.contains(named)).unwrap_or(named).to_owned(),
+            });
+        }
+    }
+    all
+}
+
+fn ids_in(resource: &Resource) -> Vec<&str> {
+    let members = match &resource.kind {
+        ResourceKind::Group(members) => &members[..],
+        ResourceKind::Clone(Some(member)) => std::slice::from_ref(&**member),
+        _ => &[],
+    };
+    members.iter().flat_map(ids_in).chain([&*resource.id]).collect()
+}
+
+fn attributes_in(conditions: &[Condition]) -> Vec<&str> {
+    let mut all = Vec::new();
+    for condition in conditions {
+        match condition {
+            Condition::Attribute(it) => all.push(&*it.attribute),
+            Condition::Rule(it) => all.extend(attributes_in(&it.conditions)),
+            _ => {}
+        }
+    }
+    all
+}
+
 /// An address whose link attribute a rule tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Watched {
     pub resource: String,
+    pub attribute: String,
     pub address: IpAddr,
     /// The interface, if the resource names one.
     pub nic: Option<String>,
 }
 
+/// It needs only the sections of resources and constraints, in any version of the schema. See [`NetworkRule::address`].
 pub fn watched(configuration: &Configuration) -> Vec<Watched> {
-    let all =
-        configuration.section("constraints").map(|it| configuration.descendants(it)).unwrap_or_default();
-    let ids =
-        all.into_iter().filter_map(|it| configuration.attribute(it, "attribute").strip_prefix(LINK_PREFIX));
-    let read = |id: &str| {
-        let resource = configuration.resource(id)?;
+    let constraints =
+        configuration.section("constraints").map(|it| configuration.children(it)).unwrap_or_default();
+    let mut tested = BTreeMap::new();
+    for constraint in constraints {
+        let attributes =
+            configuration.document.descendants(constraint).map(|it| configuration.attribute(it, "attribute"));
+        for attribute in attributes.filter(|it| it.starts_with(LINK_PREFIX)) {
+            tested.entry(attribute).or_insert_with(|| configuration.attribute(constraint, "rsc"));
+        }
+    }
+    let read = |(attribute, subject): (&str, &str)| {
+        let named = configuration.resource(attribute.strip_prefix(LINK_PREFIX)?);
+        let resource = named.or_else(|| configuration.resource(subject))?;
         let parameter = |name| configuration.parameter(resource, name).filter(|it| !it.is_empty());
-        let address = parameter("ip").or_else(|| parameter("ipv6addr"))?.parse().ok()?;
-        Some(Watched { resource: id.to_owned(), address, nic: parameter("nic") })
+        Some(Watched {
+            resource: configuration.id(resource).to_owned(),
+            attribute: attribute.to_owned(),
+            address: parameter("ip").or_else(|| parameter("ipv6addr"))?.parse().ok()?,
+            nic: parameter("nic"),
+        })
     };
-    BTreeSet::from_iter(ids).into_iter().filter_map(read).collect()
+    tested.into_iter().filter_map(read).collect()
 }
 
 /// In an opt-in cluster, a positive score would allow the address on every node.
@@ -61,11 +145,11 @@ pub(crate) fn add_rule(
 ) -> Result<(), Refusal> {
     constraints::check_resource(configuration, address, review);
     review.passed()?;
-    let (name, prefix, score) = match follows {
-        Follows::Link => ("link", LINK_PREFIX, LINK_SCORE),
-        Follows::Gateway => ("gateway", GATEWAY_PREFIX, GATEWAY_SCORE),
+    let (name, score) = match follows {
+        Follows::Link => ("link", LINK_SCORE),
+        Follows::Gateway => ("gateway", GATEWAY_SCORE),
     };
-    let attribute = format!("{prefix}{address}");
+    let attribute = format!("{}{address}", follows.prefix());
     let mut append = |parent: Option<xml::NodeId>, tag: &str, suffix: &str, values: &[(&str, &str)]| {
         let id = configuration.free_id(&format!("{address}-{name}{suffix}"));
         let parent = parent.unwrap_or_else(|| configuration.section_or_new("constraints"));

@@ -32,6 +32,7 @@ pub mod resources;
 pub mod restart;
 mod review;
 pub mod service_check;
+pub mod services;
 pub mod sets;
 pub mod undo;
 pub mod unit_settings;

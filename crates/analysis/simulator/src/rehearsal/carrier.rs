@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use cib::client_link::{
-    DOWN, GATEWAY_PREFIX, LINK_PREFIX, LOSS_DELAY, is_address_agent, is_connectivity_agent,
-};
+use change::client_link::{Follows, NetworkRule, rules};
+use cib::client_link::{DOWN, LINK_PREFIX, LOSS_DELAY, is_address_agent, is_connectivity_agent};
 use cib::value::parse_interval;
 use cluster::AttributeUpdate;
 use scheduler::model::Model;
@@ -26,8 +25,8 @@ pub(super) type Unplugged = BTreeSet<(String, String)>;
 pub(super) struct ClientLinks {
     /// The floating addresses that run.
     pub addresses: BTreeSet<String>,
-    /// Those whose link a rule follows.
-    watched: BTreeSet<String>,
+    /// The rules of those addresses.
+    rules: Vec<NetworkRule>,
     /// The attributes of `ping` and `ethmonitor` resources that rules test, each after the milliseconds until it shows a loss.
     pub measured: BTreeSet<(u64, String)>,
 }
@@ -42,7 +41,6 @@ impl ClientLinks {
                 continue;
             };
             if is_address_agent(&kind) && !part.is_cloned {
-                links.watched.extend(tested.contains(&format!("{LINK_PREFIX}{name}")).then(|| name.clone()));
                 links.addresses.insert(name);
             } else if is_connectivity_agent(&kind) {
                 let values = parameters(model, id, None);
@@ -54,6 +52,8 @@ impl ClientLinks {
                 links.measured.extend(attribute.map(|it| (part.interval() + dampening, it)));
             }
         }
+        links.rules = rules(&model.cib.configuration);
+        links.rules.retain(|it| links.addresses.contains(&it.address));
         links
     }
 
@@ -64,16 +64,24 @@ impl ClientLinks {
     }
 
     fn follows(&self, address: &str) -> bool {
-        self.watched.contains(address)
-            || self.measured.iter().any(|(_, name)| name.strip_prefix(GATEWAY_PREFIX) == Some(address))
+        let is_set = |rule: &NetworkRule| {
+            rule.follows == Follows::Link || self.measured.iter().any(|(_, name)| *name == rule.attribute)
+        };
+        self.rules.iter().any(|it| it.address == address && is_set(it))
     }
 }
 
 /// The links that are down before any failure.
 pub(super) fn unplugged(model: &Model<'_>) -> Unplugged {
+    let rules = rules(&model.cib.configuration);
+    let address = |attribute: &str| {
+        let rule = rules.iter().find(|it| it.attribute == attribute);
+        let named = attribute.strip_prefix(LINK_PREFIX)?;
+        Some(rule.map_or(named, |it| &it.address).to_owned())
+    };
     let of_nodes = model.nodes.values().filter(|it| it.online).flat_map(|node| {
         let down = node.attributes.iter().filter(|(_, value)| &***value == DOWN);
-        down.filter_map(|(name, _)| Some((node.name.to_string(), name.strip_prefix(LINK_PREFIX)?.to_owned())))
+        down.filter_map(|(name, _)| Some((node.name.to_string(), address(name)?)))
     });
     of_nodes.collect()
 }
@@ -83,7 +91,8 @@ impl Rehearsal {
         let (base, mut watch) = (self.base.clone(), Watch::begin(self));
         self.strike(&Failure::Carrier(host.to_owned()));
         watch.look(self);
-        let watched = base.links.watched.iter().map(|id| (LOSS_DELAY, format!("{LINK_PREFIX}{id}"), DOWN));
+        let links = base.links.rules.iter().filter(|it| it.follows == Follows::Link);
+        let watched = links.map(|it| (LOSS_DELAY, it.attribute.clone(), DOWN));
         let measured = base.links.measured.iter().map(|(after, name)| (*after, name.clone(), "0"));
         for (after, name, value) in BTreeSet::from_iter(watched.chain(measured)) {
             let left = (watch.begun + after).saturating_sub(self.world.time);

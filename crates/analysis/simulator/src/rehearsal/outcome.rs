@@ -29,12 +29,22 @@ pub enum Verdict {
 pub struct Outage {
     /// Id of the primitive, group, clone or bundle.
     pub service: String,
+    /// The name that `status` shows. A database and its address have an outage each, with the same name.
+    pub name: String,
     /// Milliseconds; none if it stays down.
     pub time: Option<u64>,
     /// Where it runs then.
     pub nodes: Vec<String>,
     /// Why it stays down.
     pub why: Option<String>,
+}
+
+impl Outage {
+    /// Milliseconds; the most there are if it stays down.
+    #[must_use]
+    pub fn length(&self) -> u64 {
+        self.time.unwrap_or(u64::MAX)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -169,6 +179,7 @@ impl Rehearsal {
                 for service in part.dependents.iter().map(|it| catalog.services[*it].0.clone()) {
                     outcome.outages.retain(|it| it.service != service);
                     outcome.outages.push(Outage {
+                        name: catalog.named.name(&service).to_owned(),
                         service,
                         time: None,
                         nodes: Vec::new(),
@@ -191,6 +202,7 @@ impl Rehearsal {
         let (catalog, reasons) = (&self.base.catalog, LazyCell::new(|| self.known_reasons()));
         let outage = |(&service, &(time, since)): (&usize, &(u64, Option<u64>))| Outage {
             service: catalog.services[service].0.clone(),
+            name: catalog.named.name(&catalog.services[service].0).to_owned(),
             time: since.is_none().then_some(time),
             nodes: catalog.hosts(service, &watch.places),
             why: catalog.missing(service, &watch.places).next().map(|part| self.reason(part, &reasons)),

@@ -1,7 +1,8 @@
-//! What people see of a cluster's resources: each group, clone, bundle or single resource is one service.
+//! The resources whose outages are measured: each group, clone, bundle or single resource counts as one service here.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use change::services::Services;
 use cib::base_name;
 use cib::value::Role;
 use scheduler::model::{Model, ResourceId};
@@ -16,6 +17,8 @@ pub(super) struct Catalog {
     pub parts: BTreeMap<String, Part>,
     /// Each service with its parts, in the order of the configuration.
     pub services: Vec<(String, Vec<String>)>,
+    /// The services as people know them, for the names in reports.
+    pub named: Services,
     /// The parts that block from the loss of a host until that is fenced and has left the membership: DLM, GFS2 and OCFS2.
     pub locking: BTreeSet<String>,
     /// The containers of bundles without a primitive, each with its bundle.
@@ -162,7 +165,8 @@ impl Monitor {
 
 impl Catalog {
     pub fn of(model: &mut Model<'_>) -> Catalog {
-        let mut catalog = Catalog::default();
+        let mut catalog =
+            Catalog { named: Services::of_typed(&model.cib.configuration), ..Catalog::default() };
         for resource in &model.cib.configuration.resources {
             let Some(top) = state::resource_by_id(model, &resource.id) else { continue };
             catalog.services.push((resource.id.to_string(), Vec::new()));

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use change::services::Services;
 use cib::Cib;
 use cib::iso8601::Clock;
 use cib::rule::RuleInput;
@@ -23,6 +24,8 @@ use super::{Base, Conditions, PATIENCE, Rehearsal, Verdict, agents, assumptions,
 /// The cluster before any failure.
 #[derive(Clone, Debug, Default)]
 pub struct Start {
+    /// The names for the ids of outermost resources in the other fields.
+    pub named: Services,
     /// Services that do not run, on purpose or not, with the reasons.
     pub not_running: BTreeMap<String, String>,
     /// Those of them that should.
@@ -49,6 +52,19 @@ impl Start {
             (true, false) => Verdict::Unknown,
             (true, true) => Verdict::Survives,
         }
+    }
+
+    /// Whether a part of the service with this name is down.
+    #[must_use]
+    pub fn is_down(&self, name: &str) -> bool {
+        self.down.iter().any(|id| self.named.name(id) == name)
+    }
+
+    /// Whether a part of the service with this name runs, and none is down.
+    #[must_use]
+    pub fn runs(&self, name: &str) -> bool {
+        let mut ids = self.named.find(name).into_iter().flat_map(|it| &it.parts).map(|it| &it.top);
+        ids.any(|id| self.named.name(id) == name && self.running.contains(id)) && !self.is_down(name)
     }
 
     /// The overall verdict. Results from an uncertain state prove nothing either way.
@@ -116,7 +132,7 @@ impl Rehearsal {
         let document = settle(document, &present, has_status, now)?;
         let (settled, _) = Cib::from_document(&document);
         let mut model = scheduler::state::build(&settled, now, PlanOptions::default());
-        let mut start = Start::default();
+        let mut start = Start { named: Services::of_typed(&settled.configuration), ..Start::default() };
         start.note_services(has_status.then_some(&present), &settled, now);
         start.note_storage(&settled, now);
         if !has_status {

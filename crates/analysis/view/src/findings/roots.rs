@@ -45,9 +45,8 @@ impl Problem {
     /// Its details and what it does to the services, a line each.
     pub fn consequences(&self, health: &Health) -> Vec<String> {
         let list = |title: &str, names: &BTreeSet<String>| {
-            (!names.is_empty()).then(|| {
-                format!("{title}: {}", abridged(names.iter().map(|it| health.name(it).to_owned()), ", "))
-            })
+            let names = BTreeSet::from_iter(names.iter().map(|it| health.name(it).to_owned()));
+            (!names.is_empty()).then(|| format!("{title}: {}", abridged(names.into_iter(), ", ")))
         };
         let related = self.details.first().map(|text| match self.details.len() - 1 {
             0 => format!("Related: {text}"),

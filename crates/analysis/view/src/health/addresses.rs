@@ -2,32 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use change::services::address_parameter;
 use cib::value::Role;
 use scheduler::model::{Model, ResourceId};
 use scheduler::state::parameters;
-
-/// Agents, each with the parameter that has its address.
-const AGENTS: [(&str, &str); 8] = [
-    ("IPaddr", "ip"),
-    ("IPaddr2", "ip"),
-    ("IPv6addr", "ipv6addr"),
-    ("address", "ip"),
-    ("aws-vpc-move-ip", "ip"),
-    ("awseip", "elastic_ip"),
-    ("awsvip", "secondary_private_ip"),
-    ("gcp-vpc-move-route", "ip"),
-];
 
 /// By outermost resource: the addresses in it, or else the single ones that it has to run with.
 pub(super) fn all(model: &mut Model<'_>) -> BTreeMap<String, BTreeSet<String>> {
     let mut own: BTreeMap<ResourceId, BTreeSet<String>> = BTreeMap::new();
     for id in Vec::from_iter(model.resources.iter().filter(|(_, it)| !it.removed).map(|(id, _)| id)) {
-        let agent =
-            model.resources[id].agent().and_then(|it| AGENTS.iter().find(|(kind, _)| **kind == *it.kind));
-        let Some((_, name)) = agent else { continue };
+        let Some(name) = model.resources[id].agent().and_then(|it| address_parameter(&it.kind)) else {
+            continue;
+        };
         // a rule may give each site another one
         let node = model.resources[id].active_on.first().copied();
-        let address = parameters(model, id, node).get(*name).map(|it| it.to_string());
+        let address = parameters(model, id, node).get(name).map(|it| it.to_string());
         own.entry(model.root_of(id)).or_default().extend(address);
     }
     let mut all = own.clone();

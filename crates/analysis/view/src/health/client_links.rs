@@ -1,8 +1,11 @@
 //! Addresses that clients cannot reach on a node, according to its attributes (`docs/configure/client-network.md`).
 
+use std::cell::LazyCell;
+
 use api::{HostIssue, Impact, IssueKind};
+use change::client_link::NetworkRule;
 use cib::client_link::{DOWN, GATEWAY_PREFIX, LINK_PREFIX};
-use scheduler::model::Node;
+use scheduler::model::{Model, Node};
 
 use super::service::{Service, State};
 use super::subjects::Subjects;
@@ -10,9 +13,31 @@ use crate::why::Cause;
 use crate::why::run::Run;
 use crate::why::search::here;
 
+/// The addresses that follow an attribute which is not named after them, because they were renamed.
+pub(super) struct Renamed(Vec<NetworkRule>);
+
+impl Renamed {
+    pub fn of(model: &Model<'_>) -> Renamed {
+        let mut rules = change::client_link::rules(&model.cib.configuration);
+        rules.retain(|it| !it.is_named_after_address());
+        Renamed(rules)
+    }
+
+    fn attributes(&self, id: &str, prefix: &str) -> Vec<String> {
+        let old = self.0.iter().filter(|it| it.address == id && it.attribute.starts_with(prefix));
+        old.map(|it| it.attribute.clone()).chain([format!("{prefix}{id}")]).collect()
+    }
+}
+
 /// What is wrong with the network of the address resource `id` on a node. `serves`: the address is there.
-pub(super) fn issue(node: &Node, id: &str, serves: bool) -> Option<HostIssue> {
-    let value = |prefix: &str| node.attributes.get(&*format!("{prefix}{id}")).filter(|_| node.online);
+pub(super) fn issue(renamed: &Renamed, node: &Node, id: &str, serves: bool) -> Option<HostIssue> {
+    let value = |prefix: &str| {
+        renamed
+            .attributes(id, prefix)
+            .iter()
+            .find_map(|it| node.attributes.get(&**it))
+            .filter(|_| node.online)
+    };
     let impact = if serves { Impact::Outage } else { Impact::Failed };
     let (kind, impact, text, fix) = match (value(LINK_PREFIX), value(GATEWAY_PREFIX)) {
         (Some(link), _) if &**link == DOWN => (
@@ -41,10 +66,12 @@ pub(super) fn note(run: &Run<'_>, services: &mut [Service]) {
     let is_reporting = |node: &&Node| {
         node.attributes.keys().any(|it| it.starts_with(LINK_PREFIX) || it.starts_with(GATEWAY_PREFIX))
     };
+    let renamed = LazyCell::new(|| Renamed::of(&run.model));
     let mut found = Vec::new();
     for node in run.model.nodes.values().filter(is_reporting) {
         let hosted = services.iter().enumerate().filter(|(_, it)| it.hosts == [&*node.name]);
-        let issues = hosted.filter_map(|(index, it)| Some((index, node, issue(node, &it.id, true)?)));
+        let issues =
+            hosted.filter_map(|(index, it)| Some((index, node, issue(&renamed, node, &it.id, true)?)));
         found.extend(issues.filter(|it| it.2.impact == Impact::Outage));
     }
     if found.is_empty() {

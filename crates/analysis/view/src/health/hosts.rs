@@ -205,6 +205,7 @@ impl Table {
         {
             reports.insert(node, report.resources.iter().map(|it| (&*it.id, it)).collect());
         }
+        let renamed = super::client_links::Renamed::of(model);
         let (mut services, mut used) = (Vec::new(), BTreeSet::new());
         for (index, subject) in subjects.all.iter().enumerate() {
             let report = |node: NodeId| match reports.get(&node).map(|it| it.get(&*subject.id)) {
@@ -231,6 +232,7 @@ impl Table {
                     it.impact = it.impact.max(Impact::Unknown);
                 }
                 issues.extend(super::client_links::issue(
+                    &renamed,
                     &model.nodes[node],
                     &subject.id,
                     serving.contains(&node),

@@ -17,7 +17,6 @@ mod findings;
 mod hazards;
 pub mod hosts;
 pub mod last_copy;
-mod names;
 mod pending;
 mod service;
 mod stalls;
@@ -38,6 +37,7 @@ pub use verdict::{Level, abridged};
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use change::services::Services;
 use cib::Cib;
 use cib::iso8601::Clock;
 
@@ -52,6 +52,8 @@ use crate::why::{self, Cause, Facts, Readiness, Shortcoming, Why};
 pub struct Health {
     /// Sorted by id.
     pub services: Vec<Service>,
+    /// The services as people know them. Each of [`Health::services`] is a part of one.
+    pub named: Services,
     /// The floating addresses, by [`Service::top`].
     pub addresses: BTreeMap<String, BTreeSet<String>>,
     /// What is wrong now, and nobody asked for.
@@ -82,6 +84,22 @@ pub struct Health {
 }
 
 impl Health {
+    /// The name to show for a resource; see [`Services::name`].
+    pub fn name<'a>(&'a self, id: &'a str) -> &'a str {
+        self.named.name(id)
+    }
+
+    /// The states of the parts of a service that serve clients, which are all but the ping of its gateway.
+    pub fn parts(&self, service: &change::services::Service) -> Vec<&Service> {
+        let serving = service.parts.iter().filter(|it| it.kind != change::services::Kind::Gateway);
+        serving.filter_map(|it| self.service(&it.id)).collect()
+    }
+
+    /// Whether a summary mentions it. The ping of a gateway lacks an instance whenever a node is away, so it only counts when it is down.
+    pub fn is_noteworthy(&self, part: &Service) -> bool {
+        part.is_down() || !self.named.is_gateway(&part.id)
+    }
+
     /// By the name of a primitive or an instance.
     pub fn service(&self, id: &str) -> Option<&Service> {
         self.services
@@ -251,6 +269,7 @@ fn of_run(mut run: Run<'_>) -> Health {
         risks,
         untried: table.as_ref().map(|it| untried::all(&run.model, &services, it)).unwrap_or_default(),
         hosts: table,
+        named: Services::of_typed(&run.model.cib.configuration),
         addresses,
         waits: why::waits::all(&run),
         failover_blocked: findings::of_failover(&services, |it| matches!(it, Readiness::Blocked(_))),

@@ -11,7 +11,8 @@ use crate::why::run::{Run, planned};
 use crate::why::search::{Search, here, promotable_around, shortfall};
 use crate::why::{Cause, Obstacle, Readiness};
 
-/// A configured primitive with all its instances, or a bundle without one. Fence devices and connections are no services.
+/// A configured primitive with all its instances, or a bundle without one: a part of a [service as people know
+/// it](change::services). Fence devices and connections are left out.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Service {
     pub id: String,

@@ -72,6 +72,7 @@ pub fn root_cause(it: &crate::findings::Problem, manager: Manager) -> Value {
 fn service(it: &Service, health: &Health) -> Value {
     let mut value = json!({
         "id": it.id,
+        "service": health.named.find(&it.id).map_or(&it.id, |service| &service.name),
         "state": it.state.name(),
         "monitored": !it.is_unmonitored,
         "hosts": it.hosts,

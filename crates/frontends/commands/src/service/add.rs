@@ -15,7 +15,7 @@ use super::gateway::Gateway;
 use super::hosts::{Copies, perform};
 use super::members::Members;
 use super::survey::Survey;
-use super::{parts, primitives, refusal, short};
+use super::{first_address, primitives, refusal, short, sockets_of};
 use crate::watch::Watch;
 use crate::{Problem, exit, service_guard};
 
@@ -210,9 +210,7 @@ impl Plan {
         host: &str,
     ) -> Result<(), Problem> {
         let address = match exists {
-            true => {
-                parts(configuration, &self.id, "address").first().map(|it| configuration.id(*it).to_owned())
-            }
+            true => first_address(configuration, &self.id),
             false => self.ip.map(|_| format!("{}-address", self.id)),
         };
         let missing = || {
@@ -240,8 +238,7 @@ impl Plan {
             let join = Change::Group { id: group.clone(), members: vec![self.id.clone()], beside: None };
             self.service.extend([join, wizards::service_settings(&group)]);
         }
-        let first =
-            parts(configuration, &self.id, "socket").first().map_or(&*self.id, |it| configuration.id(*it));
+        let first = sockets_of(configuration, &self.id).first().map_or(&*self.id, |it| configuration.id(*it));
         let changes = members.changes(survey, &self.id, first, &group, has_check)?;
         self.service.extend(changes);
         self.check_new_ids(configuration, container.is_none())?;

@@ -8,7 +8,7 @@ use change::service_check::{Check, Host};
 use change::unit_settings::{CHECK, UnitSettings};
 use client::Client;
 
-use super::{hosts, parts, refusal};
+use super::{first_address, hosts, refusal};
 use crate::{Problem, exit};
 
 /// A new address, which the hosts have found free.
@@ -46,7 +46,9 @@ impl Readdress {
     ) -> Result<Option<Readdress>, Problem> {
         let (new, prefix) = parse(given)?;
         let missing = || refusal(format!("{id} has no address from 'systole service add'"));
-        let address = *parts(configuration, id, "address").first().ok_or_else(missing)?;
+        let address = first_address(configuration, id)
+            .and_then(|it| configuration.resource(&it))
+            .ok_or_else(missing)?;
         let old: IpAddr =
             configuration.parameter(address, "ip").and_then(|it| it.parse().ok()).ok_or_else(missing)?;
         if old == new

@@ -4,19 +4,17 @@ use std::net::IpAddr;
 
 use api::{UnitAction, UnitRequest};
 use change::Configuration;
+use change::services::{Kind, Services};
 use client::Client;
-use postgresql_types::{PROVIDER, TYPE};
 
-use super::{add, hosts, primitives, refusal};
+use super::{add, hosts, refusal};
 use crate::Problem;
 
 /// The primitives of the replicated databases.
 pub fn databases(configuration: &Configuration) -> Vec<xml::NodeId> {
-    let is_database = |it: &xml::NodeId| {
-        let agent = configuration.agent(*it);
-        agent.provider.as_deref() == Some(PROVIDER) && agent.kind == TYPE
-    };
-    primitives(configuration).filter(is_database).collect()
+    let services = Services::of(configuration);
+    let parts = services.iter().flat_map(|it| it.parts_of(Kind::Database));
+    parts.filter_map(|it| configuration.resource(&it.id)).collect()
 }
 
 /// The id of a database that only the first configuration has.

@@ -1,5 +1,6 @@
 //! The part of `systole service add` that watches a gateway.
 
+use change::services::{Kind, Services};
 use change::{Change, Configuration};
 use cib::client_link::GATEWAY_PREFIX;
 
@@ -16,13 +17,6 @@ pub(super) struct Gateway {
     pub rule: Change,
 }
 
-/// The ping resource that `service add` has created for this address resource.
-pub fn gateway_of(configuration: &Configuration, address: &str) -> Option<xml::NodeId> {
-    configuration.resource(&wizards::gateway_id(address)).filter(|it| {
-        configuration.parameter(*it, "name").is_some_and(|it| it == format!("{GATEWAY_PREFIX}{address}"))
-    })
-}
-
 impl Gateway {
     /// `None` if the address resource watches this gateway already.
     pub fn plan(
@@ -34,15 +28,16 @@ impl Gateway {
             return Err(refusal("with symmetric-cluster=false, add a ping resource and a rule of your own"));
         }
         let (mut clone, rule) = wizards::gateway_parts(address, host);
-        if let Some(ping) = gateway_of(configuration, address) {
-            let (id, known) =
-                (configuration.id(ping), configuration.parameter(ping, "host_list").unwrap_or_default());
+        let services = Services::of(configuration);
+        if let Some(ping) = services.find(address).and_then(|it| it.parts_of(Kind::Gateway).next()) {
+            let id = &ping.id;
+            let known = ping.value.as_deref().unwrap_or_default();
             if known != host {
                 return Err(refusal(format!(
                     "{id} watches {known} already: 'systole resource update {id} host_list={host}' changes that"
                 )));
             }
-            if has_rule(configuration, address) {
+            if has_rule(configuration, &ping.id) {
                 return Ok(None);
             }
             // left by a run that was interrupted
@@ -77,7 +72,9 @@ impl Gateway {
     }
 }
 
-fn has_rule(configuration: &Configuration, address: &str) -> bool {
+/// Whether a rule tests the attribute that this ping resource sets.
+fn has_rule(configuration: &Configuration, ping: &str) -> bool {
+    let attribute = configuration.resource(ping).and_then(|it| configuration.parameter(it, "name"));
     let mut all = configuration.document.root_element().descendants();
-    all.any(|it| it.attr("attribute").and_then(|it| it.strip_prefix(GATEWAY_PREFIX)) == Some(address))
+    attribute.is_some_and(|name| all.any(|it| it.attr("attribute") == Some(&name)))
 }

@@ -10,12 +10,12 @@ pub mod remove;
 mod survey;
 
 use change::Configuration;
+use change::services::{Kind, Services};
 
 use crate::{Problem, exit};
 pub use add::{Plan, plan, plan_with_members};
 pub use address::Readdress;
 pub use database::{check_address, databases, only_in};
-pub use gateway::gateway_of;
 
 fn refusal(text: impl Into<String>) -> Problem {
     Problem::new(exit::ERROR, text)
@@ -33,23 +33,25 @@ pub fn default_id(unit: &str) -> String {
 
 /// The resources of the further units that were added with the service `id`, in the order of their start.
 pub fn members_of(configuration: &Configuration, id: &str) -> Vec<xml::NodeId> {
-    let group = configuration.resource(id).and_then(|it| configuration.container(it));
-    let mut all = group.map(|it| configuration.primitives(it)).unwrap_or_default();
-    all.retain(|it| configuration.meta(*it, change::unit_settings::PART_OF).is_some_and(|it| it == id));
-    all
+    added_with(configuration, id, |kind| kind != Kind::Socket)
+}
+
+/// The resources of the sockets of the service `id`, in the order of their start.
+pub fn sockets_of(configuration: &Configuration, id: &str) -> Vec<xml::NodeId> {
+    added_with(configuration, id, |kind| kind == Kind::Socket)
+}
+
+fn added_with(configuration: &Configuration, id: &str, is_wanted: fn(Kind) -> bool) -> Vec<xml::NodeId> {
+    let services = Services::of(configuration);
+    let parts = services.find(id).map(|it| it.added_with(id)).unwrap_or_default();
+    parts.iter().filter(|it| is_wanted(it.kind)).filter_map(|it| configuration.resource(&it.id)).collect()
+}
+
+/// The id of the first address resource of the service that `id` belongs to.
+pub fn first_address(configuration: &Configuration, id: &str) -> Option<String> {
+    Some(Services::of(configuration).find(id)?.addresses().next()?.id.clone())
 }
 
 fn primitives(configuration: &Configuration) -> impl Iterator<Item = xml::NodeId> {
     configuration.resources().into_iter().filter(|it| configuration.name(*it) == "primitive")
-}
-
-/// The address or the sockets that `service add` has created for the service `id`. `part` is `address` or `socket`.
-pub fn parts(configuration: &Configuration, id: &str, part: &str) -> Vec<xml::NodeId> {
-    let group = configuration.resource(id).and_then(|it| configuration.container(it));
-    let mut members = group.map(|it| configuration.primitives(it)).unwrap_or_default();
-    // a service that has joined a group shares its address
-    let founder = group.and_then(|it| configuration.id(it).strip_suffix("-group"));
-    let name = format!("{}-{part}", founder.filter(|_| part == "address").unwrap_or(id));
-    members.retain(|it| configuration.id(*it).trim_end_matches(char::is_numeric) == name);
-    members
 }

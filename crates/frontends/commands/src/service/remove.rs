@@ -1,25 +1,19 @@
 //! Taking services out of the cluster, with a [stop before the edit](view::removal) that removes them.
 
 use change::Configuration;
+use change::services::Services;
 use view::removal::{self, Progress, cannot_stop};
 
-use super::{gateway_of, members_of, parts, refusal};
+use super::refusal;
 use crate::watch::Watch;
 use crate::{Problem, clock, copies, service_guard};
 
 /// The service with its sockets and further units, and its address and gateway unless other members of the group remain.
 pub fn resources_of(configuration: &Configuration, service: xml::NodeId) -> Vec<String> {
     let id = configuration.id(service);
-    let mut own = [parts(configuration, id, "socket"), members_of(configuration, id), vec![service]].concat();
-    let address = parts(configuration, id, "address");
-    if configuration
-        .container(service)
-        .is_some_and(|it| configuration.primitives(it).len() == own.len() + address.len())
-    {
-        own.extend(&address);
-        own.extend(address.iter().filter_map(|it| gateway_of(configuration, configuration.id(*it))));
-    }
-    own.into_iter().map(|it| configuration.id(it).to_owned()).collect()
+    let services = Services::of(configuration);
+    let all = services.find(id).map_or_else(|| vec![id], |it| it.removed_with(id));
+    all.into_iter().map(str::to_owned).collect()
 }
 
 /// What an edit removes.

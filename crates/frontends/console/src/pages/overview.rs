@@ -13,7 +13,7 @@ use super::attention::{self, Attention};
 use super::notices::{self, Line, Notice};
 use super::objects::{Object, objects};
 use super::progress::{Progress, progress};
-use super::rows::{Mark, Row, Tone, rows};
+use super::rows::{Mark, Row, Tone, by_service, rows};
 use crate::picture::Scene;
 
 /// Lines of the journal that a page keeps, to show them if the manager stops answering.
@@ -78,6 +78,7 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         row.addresses = addresses.map(|it| scene.mask.text(it)).collect();
         add_health(row, scene);
     }
+    let rows = by_service(rows, &scene.health.named);
     let (tone, verdict) = if let Some(text) = view::overview::excess(&scene.health) {
         (Tone::Bad, text + ".")
     } else if scene.is_quorate() {
@@ -184,7 +185,12 @@ fn failover(scene: &Scene, id: &str) -> Option<(&'static str, String)> {
 fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
     let health = &scene.health;
     let tops = |is_wanted: fn(&Service) -> bool| -> BTreeSet<&str> {
-        health.services.iter().filter(|it| is_wanted(it)).map(|it| health.name(&it.top)).collect()
+        health
+            .services
+            .iter()
+            .filter(|it| health.is_noteworthy(it) && is_wanted(it))
+            .map(|it| health.name(&it.top))
+            .collect()
     };
     let (down, degraded) = (tops(Service::is_down), tops(|it| it.state == State::Degraded));
     let stuck = tops(|it| it.state == State::Down);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use change::services::Services;
 use cib::value::Role;
 use serde::Serialize;
 pub use view::overview::Tone;
@@ -28,6 +29,9 @@ pub enum Mark {
 pub struct Row {
     /// The id in the configuration.
     pub id: String,
+    /// The name of its service, if it is the first row of a service and has another id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
     pub kind: &'static str,
     /// 0 for what stands by itself.
     pub depth: usize,
@@ -58,6 +62,34 @@ pub fn rows(status: &Status) -> Vec<Row> {
         table.add(resource, 0, &mut rows);
     }
     rows
+}
+
+/// Names the services, and moves the address of a database and the ping of a gateway below their service.
+pub fn by_service(rows: Vec<Row>, services: &Services) -> Vec<Row> {
+    let mut families: Vec<Vec<Row>> = Vec::new();
+    for row in rows {
+        match families.last_mut().filter(|_| row.depth > 0) {
+            Some(family) => family.push(row),
+            None => families.push(vec![row]),
+        }
+    }
+    let top = |family: &[Row]| services.find(&family[0].id).map_or(&family[0].id, |it| &it.top).clone();
+    let (mut own, joining): (Vec<_>, Vec<_>) = families.into_iter().partition(|it| it[0].id == top(it));
+    for family in joining {
+        let id = top(&family);
+        let Some(service) = own.iter_mut().find(|it| it[0].id == id) else {
+            own.push(family);
+            continue;
+        };
+        if !services.is_gateway(&family[0].id) {
+            service[0].tone = service[0].tone.max(family[0].tone);
+        }
+        service.extend(family.into_iter().map(|it| Row { depth: it.depth + 1, ..it }));
+    }
+    for first in own.iter_mut().map(|it| &mut it[0]) {
+        first.name = Some(services.name(&first.id).to_owned()).filter(|it| *it != first.id);
+    }
+    own.concat()
 }
 
 fn is_shown(common: &Common) -> bool {
@@ -192,6 +224,7 @@ impl Table<'_> {
 fn row(common: &Common, kind: &'static str, depth: usize) -> Row {
     Row {
         id: common.name.clone(),
+        name: None,
         kind,
         depth,
         tone: Tone::Good,

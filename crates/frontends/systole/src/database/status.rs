@@ -18,7 +18,7 @@ pub(super) fn show(format: &Format) -> Result<(), Problem> {
     let place = |service: &Service| {
         let parameter = |id: &str, name| configuration.parameter(configuration.resource(id)?, name);
         (
-            parameter(&format!("{}-address", service.id), "ip"),
+            health.named.find(&service.id).and_then(|it| it.addresses().next()?.value.clone()),
             parameter(&service.id, "port").and_then(|it| it.parse::<u16>().ok()),
         )
     };

@@ -1,5 +1,6 @@
 //! Results as text, JSON and exit codes.
 
+use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use commands::exit;
@@ -28,15 +29,22 @@ pub fn name(verdict: Verdict) -> &'static str {
 
 /// The state before any failure, the results, the assumptions, and last the verdict with its reasons.
 pub fn print(start: &Start, results: Vec<String>, verdict: Verdict, summary: String) {
-    let idle = start.not_running.iter().map(|(id, why)| match start.down.contains(id) {
-        true => format!("{id} IS DOWN before any failure: {why}"),
-        false => format!("{id} is not running, and is not tested: {why}"),
+    let down = BTreeSet::from_iter(start.down.iter().map(|id| start.named.name(id)));
+    let mut seen = BTreeSet::new();
+    let idle = start.not_running.iter().filter_map(|(id, why)| {
+        let (name, is_down) = (start.named.name(id), start.down.contains(id));
+        let text = match is_down {
+            true => format!("{name} IS DOWN before any failure: {why}"),
+            false if start.runs(name) => format!("{id} is not running, and is not tested: {why}"),
+            false => format!("{name} is not running, and is not tested: {why}"),
+        };
+        seen.insert((name, is_down)).then_some(text)
     });
     let damage = start.damage.iter().map(|text| format!("DATA IS IN DANGER before any failure: {text}"));
     let head =
         damage.chain(idle).chain(doubts(start).into_iter().map(|text| format!("UNKNOWN: {text}"))).collect();
     let assumed = start.assumptions.iter().map(|text| format!("Assumed: {text}")).collect();
-    let before = match (start.verdict(), start.down.len()) {
+    let before = match (start.verdict(), down.len()) {
         (Verdict::Survives, _) => String::new(),
         (Verdict::Unknown, _) => " The starting state is uncertain.".to_owned(),
         (Verdict::Fails, 0) => " Data is in danger already.".to_owned(),
@@ -51,8 +59,9 @@ pub fn print(start: &Start, results: Vec<String>, verdict: Verdict, summary: Str
 }
 
 fn doubts(start: &Start) -> Vec<String> {
+    let names = BTreeSet::from_iter(start.starting.iter().map(|id| start.named.name(id)));
     let starting =
-        start.starting.iter().map(|id| format!("{id} is down now; the results assume that it starts"));
+        names.into_iter().map(|name| format!("{name} is down now; the results assume that it starts"));
     starting.chain(start.doubts.iter().cloned()).collect()
 }
 
@@ -64,17 +73,30 @@ pub fn lines(outcome: &Outcome) -> Vec<String> {
         None => format!("{} is fenced by its watchdog", it.target),
     });
     let twice = outcome.runs_twice.iter().map(|text| format!("RUNS TWICE: {text}"));
-    let simulated = fencings.chain(twice).chain(outcome.outages.iter().map(interruption));
+    let simulated = fencings.chain(twice).chain(interruptions(&outcome.outages));
     let prefix = if outcome.verdict == Verdict::Unknown { "possibly: " } else { "" };
     unknown.chain(outcome.note.clone()).chain(simulated.map(|line| format!("{prefix}{line}"))).collect()
 }
 
-pub fn interruption(it: &Outage) -> String {
+/// A line for each service, about the part of it that is down longest.
+pub fn interruptions(outages: &[Outage]) -> Vec<String> {
+    let mut longest: Vec<&Outage> = Vec::new();
+    for outage in outages {
+        match longest.iter_mut().find(|it| it.name == outage.name) {
+            Some(known) if outage.length() > known.length() => *known = outage,
+            Some(_) => {}
+            None => longest.push(outage),
+        }
+    }
+    longest.into_iter().map(interruption).collect()
+}
+
+fn interruption(it: &Outage) -> String {
     match it.time {
         Some(time) => {
-            format!("{} is down for {}, then on {}", it.service, duration(time), it.nodes.join(", "))
+            format!("{} is down for {}, then on {}", it.name, duration(time), it.nodes.join(", "))
         }
-        None => format!("{} STAYS DOWN: {}", it.service, it.why.as_deref().unwrap_or_default()),
+        None => format!("{} STAYS DOWN: {}", it.name, it.why.as_deref().unwrap_or_default()),
     }
 }
 
@@ -112,7 +134,8 @@ pub fn as_json(outcome: &Outcome) -> Value {
 
 pub fn outages_as_json(outages: &[Outage]) -> Value {
     let outage = |it: &Outage| {
-        let mut value = json!({ "service": it.service, "milliseconds": it.time, "nodes": it.nodes });
+        let mut value =
+            json!({ "service": it.service, "name": it.name, "milliseconds": it.time, "nodes": it.nodes });
         it.why.iter().for_each(|why| value["why"] = json!(why));
         value
     };

@@ -150,7 +150,7 @@ fn forecast(
     plan.edit(&mut configuration)?;
     let mut kept = commands::service::members_of(&configuration, &plan.id);
     kept.retain(|it| plan.keeps(&configuration.agent(*it).kind));
-    kept.extend(commands::service::parts(&configuration, &plan.id, "socket"));
+    kept.extend(commands::service::sockets_of(&configuration, &plan.id));
     let kept = Vec::from_iter(kept.into_iter().map(|it| configuration.id(it).to_owned()));
     trial.replace(configuration.document);
     let mut preview = trial.finish();

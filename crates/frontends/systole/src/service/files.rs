@@ -92,10 +92,8 @@ impl Files {
     fn list(&self, session: &mut Session) -> Result<(), Problem> {
         let configuration = Configuration::new(session.cib()?);
         let resource = super::manage::find(&configuration, &self.name)?;
-        let all =
-            [configuration.primitives(resource), commands::service::members_of(&configuration, &self.name)]
-                .concat();
-        let ids = Vec::from_iter(all.into_iter().map(|it| configuration.id(it).to_owned()));
+        let service = super::manage::find_service(&configuration, &self.name)?;
+        let ids = Vec::from_iter(service.meant_by(&self.name).into_iter().map(|it| it.id.clone()));
         if !session.client()?.rights()?.read_all {
             return Err(Problem::new(
                 exit::DENIED,

@@ -1,5 +1,6 @@
 //! `systole service move` and `systole service remove`.
 
+use change::services::{Service, Services};
 use change::{Change, Configuration};
 use commands::outlook::Outlook;
 use commands::service::remove::{Removal, resources_of};
@@ -34,12 +35,20 @@ pub struct Remove {
     _options: trial::Options,
 }
 
+/// The service that a resource belongs to. The name of a service is the id of a resource too.
+pub(super) fn find_service(configuration: &Configuration, name: &str) -> Result<Service, Problem> {
+    Services::of(configuration).find(name).cloned().ok_or_else(|| unknown(name))
+}
+
+/// The resource with this id, if it belongs to a service.
 pub(super) fn find(configuration: &Configuration, name: &str) -> Result<xml::NodeId, Problem> {
-    let is_service = |it: &xml::NodeId| !configuration.is_fence_device(*it) && !configuration.has_node(name);
-    let unknown = || {
-        Problem::new(exit::NO_SUCH, format!("there is no service '{name}': 'systole service list' shows all"))
-    };
-    configuration.resource(name).filter(is_service).ok_or_else(unknown)
+    find_service(configuration, name)?;
+    configuration.resource(name).ok_or_else(|| unknown(name))
+}
+
+fn unknown(name: &str) -> Problem {
+    let name = commands::plain(name);
+    Problem::new(exit::NO_SUCH, format!("there is no service '{name}': 'systole service list' shows all"))
 }
 
 impl Move {
@@ -47,15 +56,16 @@ impl Move {
         let (mut session, name) = (Session::open(None)?, &self.name);
         session.client()?;
         let configuration = Configuration::new(session.cib()?);
-        let service = find(&configuration, name)?;
+        let service = find_service(&configuration, name)?;
+        let resource = find(&configuration, name)?;
         if let Some(node) = self.node.as_ref().filter(|it| !configuration.has_node(it)) {
             return Err(Problem::new(exit::NO_SUCH, format!("there is no node '{node}'")));
         }
         let mut words =
-            vec!["resource", "move", configuration.id(configuration.container(service).unwrap_or(service))];
+            vec!["resource", "move", configuration.id(configuration.container(resource).unwrap_or(resource))];
         words.extend(self.node.as_deref());
-        if commands::service::databases(&configuration).contains(&service) {
-            return crate::database::switch_over(&mut session, name, self.node.as_deref());
+        if service.is_database() && service.is_called(name) {
+            return crate::database::switch_over(&mut session, &service.name, self.node.as_deref());
         }
         eprintln!("Moving {name}...");
         let ended = own::ask("pcs", &words);

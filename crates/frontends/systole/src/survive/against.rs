@@ -49,20 +49,21 @@ impl Changes {
     }
 
     fn compare_starts(&mut self, before: &Start, after: &Start) {
-        for (id, why) in after.not_running.iter().filter(|(id, _)| after.down.contains(*id)) {
-            match before.down.contains(id) {
+        let down = after.not_running.iter().filter(|(id, _)| after.down.contains(*id));
+        for (name, why) in BTreeMap::from_iter(down.rev().map(|(id, why)| (after.named.name(id), why))) {
+            match before.is_down(name) {
                 true => {
-                    self.unknown.push(format!("{id} is down with and without the change: {why}"));
+                    self.unknown.push(format!("{name} is down with and without the change: {why}"));
                     self.unknown_anyway += 1;
                 }
-                false => self.worse.push(format!("{id} is down before any failure: {why}")),
+                false => self.worse.push(format!("{name} is down before any failure: {why}")),
             }
         }
         self.worse.extend(after.damage.iter().filter(|it| !before.damage.contains(it)).cloned());
         let ended = before.damage.iter().filter(|it| !after.damage.contains(it));
         self.better.extend(ended.map(|it| format!("no longer true: {it}")));
-        let fixed = before.down.iter().filter(|id| runs(after, id));
-        self.better.extend(fixed.map(|id| format!("{id} runs again")));
+        let fixed = before.down.iter().map(|id| before.named.name(id)).filter(|name| after.runs(name));
+        self.better.extend(BTreeSet::from_iter(fixed).iter().map(|name| format!("{name} runs again")));
         self.stopped = before
             .running
             .difference(&after.running)
@@ -95,14 +96,14 @@ impl Changes {
 
     fn compare_outages(&mut self, before: Option<&Course>, after: &Course, starts: [&Start; 2]) {
         let outages = before.into_iter().chain([after]).flat_map(|it| &it.outcome.outages);
-        for name in outages.map(|it| &it.service).filter(|it| runs(starts[1], it)).collect::<BTreeSet<_>>() {
+        for name in outages.map(|it| &it.name).filter(|it| starts[1].runs(it)).collect::<BTreeSet<_>>() {
             let new = after.down(name);
-            match before.filter(|_| runs(starts[0], name)).map(|it| it.down(name)) {
+            match before.filter(|_| starts[0].runs(name)).map(|it| it.down(name)) {
                 Some(old) if !is_same(old, new) => {
                     let text = format!("{after}: {name} {}, before {}", state(new), state(old));
                     if new > old { self.worse.push(text) } else { self.better.push(text) }
                 }
-                None if new == u64::MAX && !starts[0].down.contains(name) => {
+                None if new == u64::MAX && !starts[0].is_down(name) => {
                     self.worse.push(format!("{after}: {name} stays down"))
                 }
                 _ => {}
@@ -129,10 +130,6 @@ impl Changes {
             }
         }
     }
-}
-
-fn runs(start: &Start, service: &str) -> bool {
-    start.running.contains(service) && !start.down.contains(service)
 }
 
 fn state(down: u64) -> String {

@@ -155,14 +155,13 @@ impl Course {
     }
 
     /// Milliseconds for which a service is down: the most there are if it stays down.
-    fn down(&self, service: &str) -> u64 {
-        let outage = self.outcome.outages.iter().find(|outage| outage.service == service);
-        outage.map_or(0, |outage| outage.time.unwrap_or(u64::MAX))
+    fn down(&self, name: &str) -> u64 {
+        self.outcome.outages.iter().filter(|it| it.name == name).map(Outage::length).max().unwrap_or(0)
     }
 
     /// Whether the same services are down for the same time.
     fn ends_like(&self, other: &Course) -> bool {
-        let mut services = self.outcome.outages.iter().chain(&other.outcome.outages).map(|it| &it.service);
+        let mut services = self.outcome.outages.iter().chain(&other.outcome.outages).map(|it| &it.name);
         self.outcome.verdict == other.outcome.verdict
             && services.all(|service| is_same(self.down(service), other.down(service)))
     }

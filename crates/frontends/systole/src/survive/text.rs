@@ -23,7 +23,7 @@ pub(super) fn print(found: &Assessment) {
 
 fn describe(course: &Course) -> Vec<String> {
     let mut lines = report::lines(&course.outcome);
-    lines.extend(course.on_return.iter().map(|it| format!("after the repair: {}", report::interruption(it))));
+    lines.extend(report::interruptions(&course.on_return).iter().map(|it| format!("after the repair: {it}")));
     match &lines[..] {
         [line] => vec![format!("{course}: {line}")],
         _ => [course.to_string()].into_iter().chain(lines.iter().map(|line| format!("  {line}"))).collect(),

@@ -26,6 +26,7 @@ mod remote_cib;
 mod replay;
 mod restore;
 mod secrets;
+mod services;
 mod sources;
 mod ssh;
 mod storage;

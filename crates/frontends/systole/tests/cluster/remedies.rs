@@ -235,7 +235,7 @@ fn an_address_without_a_carrier_takes_its_group_down() {
     says(&saved.run("systole status --exit-code"), 0, "");
     let lose = "crm_attribute -N $(crm_resource -W -Q -r ip) -l reboot -n systole-link-ip -v down";
     says(&saved.run(&format!("{lose} && systole status --exit-code")), 1, "the link of ip has no carrier");
-    says(&saved.run("systole service list | grep -c ' down '"), 0, "2");
+    says(&saved.run("systole service list | grep ' down '"), 0, "g  ");
 }
 
 /// The command of a finding, whatever its severity.

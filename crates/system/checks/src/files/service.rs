@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use api::{HostIssue, Impact, IssueKind};
 use change::Configuration;
-use change::unit_settings::PART_OF;
+use change::services::Services;
 use view::health::hosts::note;
 
 use super::{Entry, Files, Seeds, policy, search};
@@ -40,13 +40,8 @@ pub struct Service {
 fn resources(configuration: &Configuration, name: &str) -> Result<Vec<String>, String> {
     let missing =
         || format!("there is no service '{}': 'systole service list' shows all", name.escape_default());
-    let mut all = configuration.primitives(configuration.resource(name).ok_or_else(missing)?);
-    let is_part = |it: &xml::NodeId| {
-        configuration.meta(*it, PART_OF).is_some_and(|it| it == name)
-            || configuration.id(*it).trim_end_matches(char::is_numeric) == format!("{name}-socket")
-    };
-    all.extend(configuration.resources().into_iter().filter(is_part));
-    Ok(all.into_iter().map(|it| configuration.id(it).to_owned()).collect())
+    let services = Services::of(configuration);
+    Ok(services.find(name).ok_or_else(missing)?.meant_by(name).into_iter().map(|it| it.id.clone()).collect())
 }
 
 pub(crate) fn script_seeds(wanted: &needs::Wanted) -> Seeds {

@@ -174,7 +174,8 @@ mod tests {
         }
         let of = |address: &str, nic: Option<&str>| {
             let (address, nic) = (address.parse().unwrap(), nic.map(str::to_owned));
-            host.interface_for(&Watched { resource: String::new(), address, nic }).unwrap_or_default()
+            host.interface_for(&Watched { resource: String::new(), attribute: String::new(), address, nic })
+                .unwrap_or_default()
         };
         assert_eq!(
             [of("10.1.1.9", None), of("10.2.0.9", None), of("fd00::9", None)],

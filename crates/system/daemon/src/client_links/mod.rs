@@ -165,7 +165,7 @@ impl Reporter {
         };
         let (now, mut deadlines) = (Instant::now(), Vec::new());
         for watched in wanted {
-            let name = format!("{LINK_PREFIX}{}", watched.resource);
+            let name = watched.attribute.clone();
             let known = || Some(self.links.get(&name)?.interface.clone());
             let Some(interface) = host.interface_for(watched).or_else(known) else { continue };
             let has_carrier = host.has_carrier(&interface);

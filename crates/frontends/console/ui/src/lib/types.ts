@@ -26,6 +26,8 @@ export type Readiness = 'ready' | 'unknown' | 'blocked';
 
 export interface Row {
   id: string;
+  /** The name of the service, if it differs from the id. */
+  name?: string;
   kind: string;
   depth: number;
   tone: Tone;

@@ -48,7 +48,7 @@
       {#each rows as row}
         <tr>
           <th scope="row" class={{ member: row.depth }}>
-            <a href={linkTo('resource', row.id)}>{row.id}</a>
+            <a href={linkTo('resource', row.id)}>{row.name ?? row.id}</a>
             {#if row.kind !== 'primitive'}<small>{row.kind}</small>{/if}
           </th>
           <td>

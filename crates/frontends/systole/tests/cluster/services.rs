@@ -1,0 +1,138 @@
+//! A service is one thing: all commands agree on its name and its parts.
+
+use change::Configuration;
+use serde_json::{Value, json};
+
+use crate::changes::{CONFIGURATION, says};
+use crate::host::Host;
+use crate::remedies::Saved;
+
+const DELAY: &str = "pcmk_delay_max=5";
+
+/// As `service add shop worker --ip ... --gateway ...` writes it, but the ids of the address and the ping were changed later.
+const SHOP: &str = "primitive vip IPaddr2 params ip=192.0.2.1 op monitor interval=10; \
+    primitive shop-socket systemd:shop.socket op monitor interval=10; \
+    primitive shop systemd:shop op monitor interval=10 meta service-check=tcp:80; \
+    primitive worker systemd:worker op monitor interval=10 meta service-part-of=shop; group shop-group vip shop-socket shop worker; \
+    primitive pinger ocf:pacemaker:ping params host_list=192.0.2.254 name=systole-gateway-shop-address; clone pingers pinger; \
+    location shop-address-link vip rule 50000: not_defined systole-link-shop-address; \
+    location shop-address-gateway vip rule 25000: not_defined systole-gateway-shop-address";
+
+const BY_HAND: &str = "primitive Storage DUMMY; primitive VIP IPaddr2 params ip=192.0.2.2; primitive WEB DUMMY; \
+    group Website VIP WEB; primitive api-gateway DUMMY; clone api-gateway-clone api-gateway";
+
+const DATABASE: &str = "primitive db ocf:systole:postgresql; clone db-clone db meta promotable=true; \
+    primitive db-ip IPaddr2 params ip=192.0.2.3; colocation with-db inf: db-ip db-clone:Promoted";
+
+fn cluster(parts: &[&str]) -> Saved {
+    Saved::new(DELAY, &parts.join("; "))
+}
+
+/// The first column of the table whose heading begins with this word.
+fn names(text: &str, heading: &str) -> Vec<String> {
+    let rows = text.lines().skip_while(|it| !it.starts_with(heading)).skip(1).take_while(|it| !it.is_empty());
+    rows.map(|it| it.split_whitespace().next().unwrap().to_owned()).collect()
+}
+
+fn json_of(saved: &Saved, command: &str) -> Value {
+    serde_json::from_str(&saved.run(command).out).unwrap()
+}
+
+#[test]
+fn status_the_list_and_the_messages_have_the_same_names() {
+    let saved = cluster(&[SHOP, BY_HAND, DATABASE]);
+    let listed = saved.run("systole service list").out;
+    let mut expected = names(&listed, "NAME");
+    assert_eq!(names(&saved.run("LINES=99 systole status --brief").out, "SERVICE"), expected);
+    expected.sort();
+    assert_eq!(expected, ["Storage", "Website", "api-gateway-clone", "db", "shop"], "{listed}");
+    let shop = listed.lines().find(|it| it.starts_with("shop")).unwrap();
+    assert!(
+        ["systemd:shop,worker", " up ", "192.0.2.1", "tcp:80"].iter().all(|it| shop.contains(it)),
+        "{shop}"
+    );
+
+    let host = Host::start(CONFIGURATION);
+    let live = client::Client::connect(host.socket()).unwrap().status().unwrap();
+    let configuration = Configuration::new(xml::Document::parse(&saved.run("cat cib.xml").out).unwrap());
+    let view = commands::observer::Local::default().view_of(&configuration, &live);
+    let mut observed =
+        Vec::from_iter(view.services.into_iter().map(|it| it.name).filter(|it| !it.contains('/')));
+    observed.sort();
+    assert_eq!(observed, expected);
+}
+
+#[test]
+fn json_keeps_its_rows_and_names_the_service_of_each() {
+    let saved = cluster(&[SHOP, BY_HAND, DATABASE]);
+    let pairs = |rows: &Value, id: &str| {
+        Vec::from_iter(
+            rows.as_array()
+                .unwrap()
+                .iter()
+                .map(|it| format!("{}/{}", it["service"], it[id]).replace('"', "")),
+        )
+        .join(" ")
+    };
+    let listed = json_of(&saved, "systole service list --json");
+    assert_eq!(
+        pairs(&listed, "name"),
+        "Storage/Storage Website/VIP Website/WEB api-gateway-clone/api-gateway db/db db/db-ip shop/shop shop/vip"
+    );
+    let shop = &listed[6];
+    assert_eq!(
+        json!([shop["address"], shop["gateway"], shop["sockets"], shop["units"]]),
+        json!(["192.0.2.1", "192.0.2.254", ["shop.socket"], ["worker"]])
+    );
+    let rows = pairs(&json_of(&saved, "systole status --json")["services"], "id");
+    assert!(
+        rows.ends_with("db/db db/db-ip shop/pinger shop/shop shop/shop-socket shop/vip shop/worker"),
+        "{rows}"
+    );
+}
+
+#[test]
+fn survive_prints_the_name_and_keeps_the_id_in_json() {
+    let saved = cluster(&[SHOP]);
+    let text = saved.run("systole survive").out;
+    assert!(text.contains("shop is down for") && !text.contains("shop-group"), "{text}");
+    let json = saved.run("systole survive --json").out;
+    assert!(json.contains(r#""service": "shop-group""#) && json.contains(r#""name": "shop""#), "{json}");
+}
+
+#[test]
+fn a_renamed_address_still_follows_its_link() {
+    let saved = cluster(&[SHOP]);
+    let configuration = Configuration::new(xml::Document::parse(&saved.run("cat cib.xml").out).unwrap());
+    let watched = change::client_link::watched(&configuration);
+    let watched = Vec::from_iter(watched.iter().map(|it| (&*it.resource, &*it.attribute)));
+    assert_eq!(watched, [("vip", "systole-link-shop-address")]);
+    assert!(!saved.run("systole doctor").out.contains("would stay on a link"));
+    says(&saved.run("systole survive --json"), 0, "\"carrier\"");
+    let lose = "crm_attribute -N $(crm_resource -W -Q -r vip) -l reboot -n systole-link-shop-address -v down";
+    says(&saved.run(&format!("{lose} && systole status --exit-code")), 1, "the link of vip has no carrier");
+}
+
+#[test]
+fn a_removal_takes_what_belongs_to_the_service_alone() {
+    let second = "primitive a-address IPaddr2 params ip=192.0.2.4; primitive a DUMMY; primitive b DUMMY; \
+        group a-group a-address a b";
+    let saved = cluster(&[SHOP, BY_HAND, second]);
+    let mut configuration = Configuration::new(xml::Document::parse(&saved.run("cat cib.xml").out).unwrap());
+    let removed = |configuration: &Configuration, id: &str| {
+        change::services::Services::of(configuration).find(id).unwrap().removed_with(id).join(" ")
+    };
+    for (id, expected) in [
+        ("shop", "shop-socket worker shop vip pinger"),
+        ("shop-group", "shop-group pinger"),
+        ("worker", "worker"),
+        ("WEB", "WEB"),
+        ("Website", "Website"),
+        ("a", "a"),
+    ] {
+        assert_eq!(removed(&configuration, id), expected);
+    }
+    let delete = change::Change::DeleteResources { resources: vec!["a".to_owned()] };
+    change::apply(&mut configuration, &delete, false).unwrap();
+    assert_eq!(removed(&configuration, "b"), "b a-address");
+}
