@@ -68,6 +68,7 @@ const PURE: [(&str, &[&str]); 18] = [
         &[
             "xml",
             "cib",
+            "change",
             "cluster",
             "grader",
             "language",
