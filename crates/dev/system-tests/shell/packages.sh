@@ -57,6 +57,18 @@ interrupt() {
     [ "$count" = 0 ]
 }
 
+# interrupt_step N/COUNT COMMAND...: kills the command when it announces step N of COUNT; fails if it does not get there.
+interrupt_step() {
+    local step=$1 pid line
+    shift
+    exec 3< <(exec "$@" 2>&1)
+    pid=$!
+    while read -r -u 3 line && echo "$line" && [[ $line != "[$step]"* ]]; do :; done
+    kill -KILL $pid 2>/dev/null || true
+    cat <&3 >/dev/null
+    [[ $line == "[$step]"* ]]
+}
+
 # The resources of the tutorial "Clusters from Scratch".
 website() {
     pcs property set stonith-enabled=false

@@ -48,6 +48,7 @@ pub mod service_guard;
 pub mod session;
 pub mod source;
 pub mod status;
+pub mod steps;
 pub mod text_file;
 pub mod trial;
 pub mod validation;

@@ -29,6 +29,8 @@ pub enum Command {
     Unit { request: String },
     /// Carry a step of `systole database`, given as JSON, to the hosts, and print their answers
     Database { order: String },
+    /// Carry a job that this user has asked for, given as JSON, to the hosts, and print their answers
+    Job { user: String, order: String },
     /// Lead the roll whose order is in this directory
     Roll { directory: PathBuf },
     /// Write the manual pages for these command names
@@ -51,6 +53,7 @@ pub fn run(command: Command) -> ExitCode {
         Command::RunTest => run_test(),
         Command::Unit { request } => ask_units(&request),
         Command::Database { order } => ask_database(&order),
+        Command::Job { user, order } => ask_hosts(&user, &order),
         Command::Roll { directory } => crate::roll::leader::run(&directory),
         Command::ManPages { directory, names } => crate::man_pages::write(&directory, &names),
     };
@@ -85,6 +88,12 @@ fn ask_units(request: &str) -> io::Result<()> {
 
 fn ask_database(order: &str) -> io::Result<()> {
     let replies = host::database::ask(&host::Places::system(), &serde_json::from_str(order)?)?;
+    println!("{}", serde_json::to_string(&replies)?);
+    Ok(())
+}
+
+fn ask_hosts(user: &str, order: &str) -> io::Result<()> {
+    let replies = host::jobs::ask(&host::Places::system(), &serde_json::from_str(order)?, user)?;
     println!("{}", serde_json::to_string(&replies)?);
     Ok(())
 }

@@ -116,4 +116,9 @@ pub struct UnitDetails {
     pub job: Option<String>,
     /// A timer that makes up for runs which it has missed.
     pub persistent: bool,
+    /// It runs without the drop-in of a unit that the cluster controls. Release 0.6.0 reports neither this nor the next.
+    pub lacks_drop_in: bool,
+    /// The conditions of its unit file that would keep it from starting now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub false_condition: Option<String>,
 }

@@ -21,6 +21,9 @@ pub const PACKAGE: &str = "systole-postgresql";
 /// How the exit reason of a promotion begins that the agent has refused, to keep all commits.
 pub const REFUSED: &str = "promotion refused: ";
 
+/// The clone's meta attribute that names the kept node, once `systole database remove` has begun.
+pub const KEEPS: &str = "systole-keeps";
+
 /// The promotion scores of the primary, and of a standby that can be promoted.
 pub const PRIMARY_SCORE: i32 = 1000;
 pub const STANDBY_SCORE: i32 = 100;

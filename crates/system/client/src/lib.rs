@@ -187,9 +187,18 @@ impl Client {
 
     /// Has the hosts do a step of `systole database`.
     pub fn ask_database(&mut self, order: &serde_json::Value) -> Result<serde_json::Value> {
+        self.post_job("/database", order)
+    }
+
+    /// Has the hosts do a job of `host::jobs`.
+    pub fn ask_hosts(&mut self, order: &serde_json::Value) -> Result<serde_json::Value> {
+        self.post_job("/host-jobs", order)
+    }
+
+    fn post_job(&mut self, path: &str, order: &serde_json::Value) -> Result<serde_json::Value> {
         // a server may take long to stop or to recover
         let usual = std::mem::replace(&mut self.timeout, Duration::from_secs(35 * 60));
-        let replies = self.post("/database", order);
+        let replies = self.post(path, order);
         self.timeout = usual;
         replies
     }

@@ -128,7 +128,7 @@ impl Fleet {
         self.ask_each(hosts.iter().map(|host| (host.clone(), request.clone())).collect())
     }
 
-    fn ask_each(&self, requests: Vec<(String, Request)>) -> Answers {
+    pub(crate) fn ask_each(&self, requests: Vec<(String, Request)>) -> Answers {
         let broken = |error: io::Error| Trouble::Broken(error.to_string());
         let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
             Ok(runtime) => runtime,

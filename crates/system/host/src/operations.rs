@@ -26,6 +26,13 @@ use crate::{Places, Secret, facts, files, online, secrets, units};
 /// Does it. Whoever may ask for it was decided before.
 pub fn perform(places: &Places, request: Request) -> Reply {
     request.check_guard()?;
+    match request.needs_host_mounts() {
+        true => crate::host_mounts::enter(|| dispatch(places, request))?,
+        false => dispatch(places, request),
+    }
+}
+
+fn dispatch(places: &Places, request: Request) -> Reply {
     if matches!(
         request,
         Request::Run(Job::StopManager | Job::StopCorosync | Job::Kill) | Request::Leave { .. }
@@ -87,6 +94,7 @@ pub fn perform(places: &Places, request: Request) -> Reply {
             Ok(Answer::Unit(state))
         }
         Request::Database(job) => Ok(Answer::Database(Box::new(crate::database::perform(&job)?))),
+        Request::Job { node, job } => Ok(Answer::Job(crate::jobs::perform(places, node, job)?)),
         Request::Roll(job) => crate::roll::perform(places, job),
         Request::Sync(job) => crate::sync::perform(places, job),
         Request::Notify(job) => crate::notify::perform(places, job),

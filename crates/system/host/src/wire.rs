@@ -155,6 +155,11 @@ pub enum Request {
     Database(Box<postgresql_types::jobs::Job>),
     Sync(crate::sync::Job),
     Notify(crate::notify::Job),
+    /// `node` is the name by which the cluster knows the asked host. Release 0.6.0 does not know this request.
+    Job {
+        node: String,
+        job: crate::jobs::Job,
+    },
 }
 
 /// A host that logs in, and what it calls the host that it logs in to.
@@ -250,6 +255,7 @@ pub enum Answer {
     Unit(api::UnitOnHost),
     Units(Vec<String>),
     Database(Box<postgresql_types::jobs::Outcome>),
+    Job(crate::jobs::Outcome),
 }
 
 /// A host's reason for not doing something.
@@ -313,6 +319,7 @@ impl Request {
             | Request::Certificate(CertificateJob::ServerAuthority | CertificateJob::ExportAuthority) => true,
             Request::Database(job) => job.only_reads(),
             Request::Sync(job) => job.only_reads(),
+            Request::Job { job, .. } => job.only_reads(),
             Request::SelfFencing { words } => {
                 matches!(words.first().map(String::as_str), None | Some("config" | "status"))
                     || words.iter().any(|word| word == "--dry-run")
@@ -324,7 +331,12 @@ impl Request {
 
     /// Whether only a node of the host's own cluster may ask for it. Known hosts may belong to other clusters.
     pub(crate) fn is_for_nodes(&self) -> bool {
-        matches!(self, Request::Unit { .. } | Request::Roll(_) | Request::Database(_))
+        matches!(self, Request::Unit { .. } | Request::Roll(_) | Request::Database(_) | Request::Job { .. })
+    }
+
+    /// Whether it works with the files of the user's services, which can be [anywhere](crate::host_mounts).
+    pub(crate) fn needs_host_mounts(&self) -> bool {
+        matches!(self, Request::Unit { .. } | Request::Database(_) | Request::Sync(_) | Request::Job { .. })
     }
 
     /// Whether only root on a member of the host's own cluster may ask for it.
@@ -343,6 +355,7 @@ impl Request {
             Request::Notify(crate::notify::Job::Exchange(_)) => 10,
             Request::Unit { action: api::UnitAction::Stop, .. } | Request::StopCopies(_) => 30 * 60,
             Request::Database(_) => 30 * 60,
+            Request::Job { job, .. } => job.timeout(),
             Request::AwaitOnline { seconds, .. } => seconds.saturating_add(30),
             _ => 60,
         })
@@ -428,6 +441,7 @@ impl fmt::Display for Request {
             Request::Roll(job) => return job.fmt(f),
             Request::Database(job) => return job.fmt(f),
             Request::Sync(job) => return job.fmt(f),
+            Request::Job { job, .. } => return job.fmt(f),
             Request::Notify(crate::notify::Job::Test(_)) => "send a test message",
             Request::Notify(_) => "compare the receivers of notifications",
         })

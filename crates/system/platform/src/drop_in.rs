@@ -18,6 +18,11 @@ pub const DESCRIPTION: &str = "Cluster Controlled";
 /// Units that run a cluster's manager.
 pub const MANAGERS: [&str; 3] = ["systole.service", "pacemaker.service", "pacemaker_remote.service"];
 
+/// Whether the unit with this full name has it.
+pub fn exists(unit: &str) -> bool {
+    Path::new(DIRECTORY).join(format!("{unit}.d")).join(FILE).exists()
+}
+
 /// `unit` is a full name, such as `web.service`. systemd has to reload afterwards.
 pub fn write(directory: &Path, unit: &str) -> io::Result<()> {
     write_with(directory, unit, &format!("Before={}\n", MANAGERS.join(" ")))

@@ -119,4 +119,5 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
         "The configuration does not show which resource provides a device, or whether two nodes have the same disk.",
     ),
     (74, &[Warning], "The user of a service on shared storage has different numbers on two hosts."),
+    (75, &[Warning], "The removal of a replicated database has not finished."),
 ];

@@ -267,7 +267,10 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
         Cause::Database { node, trouble: DatabaseTrouble::Fault, .. } => {
             (Subject::Node(node), Rank::Diagnosis)
         }
-        Cause::Database { trouble: DatabaseTrouble::Archiver | DatabaseTrouble::Subscription, .. } => {
+        Cause::Database {
+            trouble: DatabaseTrouble::Archiver | DatabaseTrouble::Subscription | DatabaseTrouble::Removal,
+            ..
+        } => {
             return None;
         }
         Cause::Database { node, .. } => (Subject::Node(node), Rank::Symptom),

@@ -99,6 +99,9 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
         Cause::Database { trouble: DatabaseTrouble::Subscription, .. } => {
             (69, "it confirms rows before a standby has them, and the publisher does not send them again")
         }
+        Cause::Database { trouble: DatabaseTrouble::Removal, .. } => {
+            (75, "its servers may be down, and its address no longer follows the primary")
+        }
         Cause::Host { issue, .. } => number_and_reason(issue),
         _ => Doctor::ByImpact.finding(None),
     };

@@ -26,6 +26,8 @@ pub struct Database {
     /// Of the primitive.
     pub id: String,
     pub members: Vec<Member>,
+    /// The node that a removal is to keep, once that has begun.
+    pub kept_node: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -136,7 +138,8 @@ impl Database {
         };
         let members =
             postgresql_types::Database::split(values.get("members")?).into_iter().map(member).collect();
-        Some(Database { id, members })
+        let kept_node = resource.meta.get(postgresql_types::KEEPS).map(|it| it.to_string());
+        Some(Database { id, members, kept_node })
     }
 
     pub(super) fn of_instances(run: &Run<'_>, instances: &[ResourceId]) -> Option<Database> {
@@ -344,9 +347,24 @@ impl Database {
         named.chain(others).collect()
     }
 
+    fn unfinished_removal(&self) -> Option<Cause> {
+        let (id, node) = (&self.id, self.kept_node.as_ref()?);
+        let fix = format!(
+            "finish it with 'systole database remove --name {id} --keep {node}'. If it has not retired a copy yet, 'systole undo' \
+             can revert it"
+        );
+        Some(self.cause(
+            node,
+            DatabaseTrouble::Removal,
+            format!("the removal of {id} has not finished"),
+            &fix,
+        ))
+    }
+
     /// What endangers its data although it works.
     pub fn data_risks(&self) -> Vec<Cause> {
-        [self.stuck_archivers(), self.unsafe_subscriptions()].concat()
+        [self.stuck_archivers(), self.unsafe_subscriptions(), Vec::from_iter(self.unfinished_removal())]
+            .concat()
     }
 
     /// A line for each member.

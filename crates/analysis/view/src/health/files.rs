@@ -110,7 +110,8 @@ pub(super) fn differences(
     found
 }
 
-fn compare(own: &[ComparedItem], active: &[ComparedItem], node: &str) -> Vec<HostIssue> {
+/// How the files of a host differ from the `active` ones, which are those of `node`.
+pub fn compare(own: &[ComparedItem], active: &[ComparedItem], node: &str) -> Vec<HostIssue> {
     let (here, there, mut found) = (List::of(own), List::of(active), BTreeSet::new());
     let issue = |it: &ComparedItem, text: &str, fix: &str| {
         HostIssue::of_item(

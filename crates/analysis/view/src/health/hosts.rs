@@ -224,6 +224,11 @@ impl Table {
                 BTreeSet::from_iter(subject.instances.iter().filter_map(|it| place(run, *it, false)));
             let reference =
                 serving.first().and_then(|node| Some((&*model.nodes[*node].name, report(*node).ok()?)));
+            let is_reported_by_all = |issue: &HostIssue| {
+                let hosts = subjects.hosts(index);
+                let mut all = hosts.iter().filter_map(|node| report(*node).ok());
+                all.all(|it| it.issues.iter().any(|it| it.kind == issue.kind && it.subject == issue.subject))
+            };
             let cell = |node: NodeId| {
                 let own = report(node);
                 let mut issues = own.as_ref().map_or_else(|it| vec![it.clone()], |it| it.issues.clone());
@@ -237,6 +242,8 @@ impl Table {
                     &subject.id,
                     serving.contains(&node),
                 ));
+                // a unit can join the group only if every host offers it; on another, its start condition may be false
+                issues.retain(|it| !it.is(IssueKind::PulledIn) || is_reported_by_all(it));
                 let mut notes = Vec::new();
                 let accepts = |it: &HostIssue| subjects::accepts(model, subject.instances[0], &it.key());
                 // a running copy shows best where the service lives

@@ -268,6 +268,8 @@ pub enum DatabaseTrouble {
     Archiver,
     /// A failover can lose rows of a logical subscription.
     Subscription,
+    /// `systole database remove` has begun, and has not finished.
+    Removal,
 }
 
 /// A moment as people see it on this host's clock; programs get the seconds since the epoch.

@@ -51,7 +51,8 @@ impl Cause {
         match self {
             // the service and its node work
             Cause::Database {
-                trouble: DatabaseTrouble::Archiver | DatabaseTrouble::Subscription, ..
+                trouble: DatabaseTrouble::Archiver | DatabaseTrouble::Subscription | DatabaseTrouble::Removal,
+                ..
             } => false,
             Cause::Fencing { .. }
             | Cause::NoPromotionScore { .. }

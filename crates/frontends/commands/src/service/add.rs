@@ -1,21 +1,27 @@
 //! Making a systemd unit a service of the cluster, for `systole service add` and the console's wizard.
 
+mod files;
+mod steps;
+
 use std::net::IpAddr;
 use std::path::Path;
 
 use api::{UnitAction, UnitOnHost, UnitRequest};
 use change::moves::{Way, Wish};
 use change::service_check::Check;
+use change::services::ids;
 use change::unit_settings::{CHECK, UnitSettings};
 use change::{Change, Configuration, Pair};
 use client::Client;
 use wizards::{Answers, SERVICE};
 
+use self::files::Comparison;
 use super::gateway::Gateway;
-use super::hosts::{Copies, perform};
+use super::hosts::Copies;
 use super::members::Members;
 use super::survey::Survey;
 use super::{first_address, primitives, refusal, short, sockets_of};
+use crate::outlook::Outlook;
 use crate::watch::Watch;
 use crate::{Problem, exit, service_guard};
 
@@ -25,6 +31,8 @@ pub struct Plan {
     /// The id of the unit's resource.
     pub id: String,
     unit: String,
+    /// It is a resource already.
+    exists: bool,
     /// Why the hosts were not checked.
     pub unchecked: Option<String>,
     pub warnings: Vec<String>,
@@ -34,6 +42,9 @@ pub struct Plan {
     pub running_on: Option<String>,
     /// Where it is to start, if it was asked for.
     node: Option<String>,
+    /// `node` is that of the command, because the unit runs nowhere and its files differ between the hosts.
+    starts_here: bool,
+    files: Option<Comparison>,
     /// The unit has data that does not move with it. A warning names it.
     pub leaves_data: bool,
     /// A check that the service does not have yet.
@@ -48,6 +59,8 @@ pub struct Plan {
     stop: Vec<Copies>,
     keep: Vec<Copies>,
     address: Vec<Change>,
+    /// A run that was interrupted has added the address.
+    resumes_address: bool,
     service: Vec<Change>,
     gateway: Option<Gateway>,
 }
@@ -99,13 +112,14 @@ pub fn plan_with_members(
     )?;
     let names = Vec::from_iter([&survey.service].into_iter().chain(&survey.wrappers).map(|it| &*it.name));
     let existing = resource_of(configuration, &[&names[..], &[short(&request.unit)]].concat());
-    let members = Members::take(client, configuration, &request, &survey, existing, others)?;
+    let members = Members::take(client.as_deref_mut(), configuration, &request, &survey, existing, others)?;
     let group = Vec::from_iter([&survey].into_iter().chain(members.all()));
     let old_check = existing.and_then(|it| configuration.meta(it, CHECK));
     let has_check = check.is_some() || old_check.is_some();
     let mut plan = Plan {
         id: existing.map_or(wanted.get("id"), |it| configuration.id(it)).to_owned(),
         unit: survey.service.name.clone(),
+        exists: existing.is_some(),
         warnings: survey.warnings(&request.nodes, has_check, &group),
         offers: members.offers(&survey, configuration),
         unchecked: survey.unavailable.clone(),
@@ -139,6 +153,7 @@ pub fn plan_with_members(
     }
     if let Some(existing) = existing {
         plan.include(configuration, existing, &survey, &members, has_check)?;
+        plan.resume_takeover(configuration, &survey, &members);
         return plan.update(configuration, existing, owner);
     }
     given.push(("unit".to_owned(), plan.unit.clone()));
@@ -147,17 +162,13 @@ pub fn plan_with_members(
     given.extend(prefix.map(|it| ("cidr_netmask".to_owned(), it.to_string())));
     let needs = wizards::UnitNeeds { has_members: !members.is_empty(), ..survey.needs() };
     (plan.address, plan.service) = wizards::service_parts(&answers(&given)?, &needs);
-    let first = if survey.sockets.is_empty() { plan.id.clone() } else { format!("{}-socket", plan.id) };
-    plan.service.extend(members.changes(
-        &survey,
-        &plan.id,
-        &first,
-        &format!("{}-group", plan.id),
-        has_check,
-    )?);
+    let first = if survey.sockets.is_empty() { plan.id.clone() } else { ids::socket(&plan.id, 1) };
+    plan.service.extend(members.changes(&survey, &plan.id, &first, &ids::group(&plan.id), has_check)?);
     match owner {
-        // left by a run that was interrupted
-        Some(it) if configuration.id(it) == format!("{}-address", plan.id) => plan.address.clear(),
+        Some(it) if configuration.id(it) == ids::address(&plan.id, 1) => {
+            plan.address.clear();
+            plan.resumes_address = true;
+        }
         Some(it) => return Err(taken_address(configuration, it, &wanted)),
         None => {}
     }
@@ -167,6 +178,9 @@ pub fn plan_with_members(
     }
     plan.check_ids(configuration, &survey)?;
     plan.place(&survey, &members, node)?;
+    if let Some(client) = client.filter(|_| survey.unavailable.is_none()) {
+        plan.compare_files(client, &group)?;
+    }
     let mounts = Vec::from_iter(group.iter().filter_map(|it| platform::unit::mount_point(&it.service.name)));
     let data = std::collections::BTreeSet::from_iter(
         group.iter().flat_map(|it| it.service.all(|it| &it.local_data)),
@@ -181,7 +195,7 @@ fn taken_address(configuration: &Configuration, owner: xml::NodeId, wanted: &Ans
     let (address, id, other) = (wanted.get("ip"), wanted.get("id"), configuration.id(owner));
     let group = configuration
         .container(owner)
-        .map_or_else(|| format!("{other}-group {other}"), |it| configuration.id(it).to_owned());
+        .map_or_else(|| format!("{} {other}", ids::group(other)), |it| configuration.id(it).to_owned());
     refusal(format!(
         "{address} is the address of the resource {other}: to share it, add the service without an address, and run \
          'systole resource group add {group} {id}'"
@@ -211,7 +225,7 @@ impl Plan {
     ) -> Result<(), Problem> {
         let address = match exists {
             true => first_address(configuration, &self.id),
-            false => self.ip.map(|_| format!("{}-address", self.id)),
+            false => self.ip.map(|_| ids::address(&self.id, 1)),
         };
         let missing = || {
             Problem::new(exit::USAGE, "a gateway can only be watched for a service with an address (--ip)")
@@ -233,7 +247,7 @@ impl Plan {
             return Ok(());
         }
         let container = configuration.container(existing).map(|it| configuration.id(it).to_owned());
-        let group = container.clone().unwrap_or_else(|| format!("{}-group", self.id));
+        let group = container.clone().unwrap_or_else(|| ids::group(&self.id));
         if container.is_none() {
             let join = Change::Group { id: group.clone(), members: vec![self.id.clone()], beside: None };
             self.service.extend([join, wizards::service_settings(&group)]);
@@ -247,6 +261,44 @@ impl Plan {
         self.sort_copies(&Vec::from_iter(members.all().rev()), node.as_ref());
         let runs = |node: &String| members.before.iter().all(|it| it.runs_on(node));
         self.running_on = node.filter(runs);
+        Ok(())
+    }
+
+    /// A run that was interrupted after its edit has left running copies without the cluster's drop-in.
+    fn resume_takeover(&mut self, configuration: &Configuration, survey: &Survey, members: &Members) {
+        let outlook = Outlook::current(&configuration.document).ok();
+        for unit in [survey].into_iter().chain(&members.joined).flat_map(Survey::units) {
+            let Some(resource) = resource_of(configuration, &[&unit.name]) else { continue };
+            let is_guarded = UnitSettings::of(configuration, resource).is_some_and(|it| it.is_guarded());
+            let active =
+                outlook.as_ref().map(|it| it.active_on(configuration.id(resource))).unwrap_or_default();
+            // the probes may not have finished
+            let may_be_kept =
+                |node: &String| active.contains(node) || active.is_empty() && self.service.is_empty();
+            let lacks_drop_in = |it: &UnitOnHost| it.details.as_ref().is_some_and(|it| it.lacks_drop_in);
+            let copies = unit.copies(|it| is_guarded && lacks_drop_in(it) && may_be_kept(&it.node));
+            self.keep.extend(copies);
+        }
+    }
+
+    /// Compares the other hosts with the one on which the service will run. If that is open, the files decide it: they were most
+    /// likely edited where the command runs.
+    fn compare_files(&mut self, client: &mut Client, group: &[&Survey]) -> Result<(), Problem> {
+        let nodes = group[0].service.nodes(|_| true);
+        if nodes.len() < 2 {
+            return Ok(());
+        }
+        let reference = match &self.node {
+            Some(node) => node.clone(),
+            None => client.status()?.node,
+        };
+        let units = group.iter().flat_map(|it| it.units()).map(|it| it.name.clone()).collect();
+        let files = Comparison::take(client, units, &nodes, &reference);
+        self.starts_here = self.node.is_none() && files.differs();
+        if self.starts_here {
+            self.node = Some(reference);
+        }
+        self.files = Some(files);
         Ok(())
     }
 
@@ -319,7 +371,7 @@ impl Plan {
     }
 
     fn check_new_ids(&self, configuration: &Configuration, has_new_group: bool) -> Result<(), Problem> {
-        let group = has_new_group.then(|| format!("{}-group", self.id));
+        let group = has_new_group.then(|| ids::group(&self.id));
         let added = self.address.iter().chain(&self.service).filter_map(|it| match it {
             Change::AddPrimitive(it) => Some(&it.id),
             _ => None,
@@ -368,17 +420,14 @@ impl Plan {
         !self.service.is_empty() || self.gateway.is_some()
     }
 
-    /// What happens on the hosts, a line each.
-    pub fn host_steps(&self) -> Vec<String> {
-        let steps = [
-            (&self.disable, "is taken out of the boot sequence"),
-            (&self.stop, "is stopped"),
-            (&self.keep, "keeps running"),
-        ];
-        let lines = steps.into_iter().flat_map(|(all, what)| {
-            all.iter().map(move |it| format!("{} {what} on {}", it.unit, it.nodes.join(", ")))
-        });
-        lines.chain(self.check.iter().map(|it| format!("{} is checked with {it}", self.unit))).collect()
+    /// What the comparison of a new service's files has found, a line each.
+    pub fn file_notes(&self) -> Vec<String> {
+        self.files.iter().flat_map(|it| it.lines(&self.id, self.starts_here)).collect()
+    }
+
+    /// The node on which it has to start, because the files of the others differ.
+    pub fn chosen_node(&self) -> Option<&String> {
+        self.node.as_ref().filter(|_| self.starts_here)
     }
 
     /// Tries the check on the running copies, and asks whether all members support guards. Gives further warnings.
@@ -394,7 +443,7 @@ impl Plan {
     }
 
     /// Whether it stops a copy that runs now.
-    pub fn interrupts(&self) -> bool {
+    fn interrupts(&self) -> bool {
         !self.stop.is_empty()
     }
 
@@ -419,7 +468,7 @@ impl Plan {
             units.retain(|it| it.resource == self.id || it.service() == self.id && it.check.is_some());
             units.iter().for_each(|it| change::check_scope::widen(configuration, &it.resource));
         }
-        let top = [format!("{}-group", self.id), self.id.clone()]
+        let top = [ids::group(&self.id), self.id.clone()]
             .into_iter()
             .find(|it| configuration.resource(it).is_some());
         if let Some((resource, node)) = top.zip(self.node.clone()) {
@@ -427,64 +476,5 @@ impl Plan {
                 .write_temporary(configuration);
         }
         Ok(())
-    }
-
-    /// Does it, without waiting for the service. After an error, the configuration and the boot sequence are as before.
-    pub fn carry_out(&self, watch: &mut Watch<'_>, client_name: &str) -> Result<(), Problem> {
-        watch.session.client()?.combine_writes();
-        // a group restarts a member whose predecessor starts, so the address has to be up before the unit joins it
-        let is_staged = self.running_on.is_some() && !self.address.is_empty();
-        let (first, second) =
-            if is_staged { (&self.address[..], &[][..]) } else { (&[][..], &self.address[..]) };
-        let mut attempt = || {
-            if let Some(gateway) = &self.gateway {
-                gateway.start(watch, client_name, self.force)?;
-            }
-            if is_staged {
-                watch.session.edit(client_name, |it| self.apply(it, first.iter()))?;
-                self.await_address(watch)?;
-            }
-            perform(watch.session.client()?, UnitAction::Disable, &self.disable)?;
-            if self.interrupts() {
-                (watch.say)("Stopping the copies that are not kept...");
-            }
-            perform(watch.session.client()?, UnitAction::Stop, &self.stop)?;
-            watch.session.edit(client_name, |it| self.apply(it, second.iter().chain(self.last_changes())))
-        };
-        let Err(problem) = attempt() else {
-            // without it, systemd would restart the unit unseen, and stop it before the cluster at a shutdown
-            if let Err(problem) = perform(watch.session.client()?, UnitAction::Keep, &self.keep) {
-                (watch.say)(&format!("Warning: {problem}. Run 'systole resource restart {}' once.", self.id));
-            }
-            return Ok(());
-        };
-        let group = Change::DeleteResources { resources: vec![format!("{}-group", self.id)] };
-        let added = Vec::from_iter(
-            is_staged.then_some(group).into_iter().chain(self.gateway.iter().map(Gateway::removal)),
-        );
-        let remove = |it: &mut Configuration| {
-            // the step that adds it may not have been reached
-            added.iter().for_each(|removal| drop(change::apply(it, removal, true)));
-            Ok::<_, Problem>(())
-        };
-        let removed = watch.session.edit(client_name, remove);
-        Err(match removed.and(perform(watch.session.client()?, UnitAction::Enable, &self.disable)) {
-            Ok(()) => problem.followed_by("The configuration and the boot sequence are as before."),
-            Err(other) => problem.followed_by(&format!("Not everything could be undone: {other}")),
-        })
-    }
-
-    fn await_address(&self, watch: &mut Watch<'_>) -> Result<(), Problem> {
-        let (id, now) = (format!("{}-address", self.id), watch.idle()?);
-        let address = now.survey.services.iter().map(|it| &it.service).find(|it| it.id == id);
-        match address.filter(|it| it.hosts != self.running_on.as_slice()) {
-            None => Ok(()),
-            Some(it) => Err(refusal(format!(
-                "the address did not start on {}, where {} runs ({}): 'systole events' shows why",
-                self.running_on.as_deref().unwrap_or_default(),
-                self.unit,
-                if it.is_up() { format!("it went to {}", it.hosts.join(", ")) } else { it.reason() }
-            ))),
-        }
     }
 }

@@ -46,6 +46,10 @@ impl Gateway {
         Ok(Some(Gateway { host: host.to_owned(), address: address.to_owned(), clone, rule }))
     }
 
+    pub fn text(&self) -> String {
+        format!("the nodes begin to ping the gateway {}", self.host)
+    }
+
     /// Starts the clone before the rule is added, so that the order of the first answers moves nothing.
     pub fn start(&self, watch: &mut Watch<'_>, client_name: &str, force: bool) -> Result<(), Problem> {
         watch.session.edit(client_name, |configuration: &mut Configuration| {

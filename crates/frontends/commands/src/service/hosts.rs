@@ -5,6 +5,7 @@ use client::Client;
 
 use super::refusal;
 use crate::Problem;
+use crate::steps::Step;
 
 /// # Errors
 /// A host has not answered, lacks the unit, or cannot take the address.
@@ -14,17 +15,33 @@ pub(super) fn ask(client: &mut Client, request: &UnitRequest) -> Result<UnitRepo
 }
 
 /// A unit on some nodes.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Copies {
     pub unit: String,
     pub nodes: Vec<String>,
 }
 
-pub(super) fn perform(client: &mut Client, action: UnitAction, all: &[Copies]) -> Result<(), Problem> {
-    all.iter().try_for_each(|it| {
-        let request = UnitRequest { unit: it.unit.clone(), action, nodes: it.nodes.clone(), address: None };
-        ask(client, &request)?.unavailable.map_or(Ok(()), |reason| Err(refusal(reason)))
-    })
+impl Copies {
+    pub fn text(&self, action: UnitAction) -> String {
+        let what = match action {
+            UnitAction::Inspect => "is inspected",
+            UnitAction::Disable => "is taken out of the boot sequence",
+            UnitAction::Enable => "is put into the boot sequence",
+            UnitAction::Keep => "keeps running",
+            UnitAction::Stop => "is stopped",
+        };
+        format!("{} {what} on {}", self.unit, self.nodes.join(", "))
+    }
+
+    pub fn step(&self, action: UnitAction) -> Step<'_> {
+        Step::new(self.text(action), move |watch| perform(watch.session.client()?, action, self))
+    }
+}
+
+pub(super) fn perform(client: &mut Client, action: UnitAction, copies: &Copies) -> Result<(), Problem> {
+    let request =
+        UnitRequest { unit: copies.unit.clone(), action, nodes: copies.nodes.clone(), address: None };
+    ask(client, &request)?.unavailable.map_or(Ok(()), |reason| Err(refusal(reason)))
 }
 
 fn check(hosts: &[UnitOnHost], request: &UnitRequest) -> Result<(), Problem> {

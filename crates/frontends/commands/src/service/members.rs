@@ -17,10 +17,11 @@ use crate::Problem;
 pub(super) struct Members {
     pub before: Vec<Survey>,
     pub after: Vec<Survey>,
+    /// The named units that are in the service's group already.
+    pub joined: Vec<Survey>,
 }
 
 impl Members {
-    /// Units that are in the group of `existing` already are left out.
     pub fn take(
         mut client: Option<&mut Client>,
         configuration: &Configuration,
@@ -30,6 +31,7 @@ impl Members {
         names: &[String],
     ) -> Result<Members, Problem> {
         let mut all: Vec<Survey> = Vec::new();
+        let mut joined = Vec::new();
         for name in names {
             let request = UnitRequest { unit: name.clone(), address: None, ..request.clone() };
             let survey = Survey::take(client.as_deref_mut(), &request, true)?;
@@ -40,7 +42,7 @@ impl Members {
             let group = existing.and_then(|it| configuration.container(it));
             let resource = survey.units().find_map(|it| resource_of(configuration, &[&it.name]));
             match resource {
-                Some(it) if group.is_some() && configuration.container(it) == group => {}
+                Some(it) if group.is_some() && configuration.container(it) == group => joined.push(survey),
                 Some(it) => {
                     let id = configuration.id(it);
                     return Err(refusal(format!(
@@ -59,7 +61,7 @@ impl Members {
                 )));
             }
         }
-        Ok(Members::sorted(main, all))
+        Ok(Members { joined, ..Members::sorted(main, all) })
     }
 
     /// Mounts come first, and then each unit after those that it needs. Otherwise the order stays as it was given.

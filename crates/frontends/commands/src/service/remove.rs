@@ -1,10 +1,13 @@
 //! Taking services out of the cluster, with a [stop before the edit](view::removal) that removes them.
 
+use std::cell::RefCell;
+
 use change::Configuration;
 use change::services::Services;
 use view::removal::{self, Progress, cannot_stop};
 
 use super::refusal;
+use crate::steps::Steps;
 use crate::watch::Watch;
 use crate::{Problem, clock, copies, service_guard};
 
@@ -58,26 +61,40 @@ impl Removal {
         client_name: &str,
         edit: impl Fn(&mut Configuration) -> Result<T, Problem>,
     ) -> Result<T, Problem> {
-        watch.session.client()?.combine_writes();
-        let disabled = watch.session.edit(client_name, |it: &mut Configuration| {
-            let disabled = self.resources.disable(it, clock::now().into());
-            disabled.map_err(|id| refusal(cannot_stop(&id)).followed_by("Nothing was changed."))
-        })?;
-        let stopped =
-            watch.poll(|session| match self.resources.progress(&session.cib()?, clock::now().into()) {
-                Progress::Done => Ok(None),
-                Progress::Stopping(id) => Ok(Some(format!("the stop of {id}"))),
-                Progress::Stuck(id) => Err(refusal(cannot_stop(&id))),
-            });
+        let names = self.ids().join(", ");
+        let disabled = RefCell::new(None);
+        let result = RefCell::new(None);
+        let mut steps = Steps::new(format!("Removing {names}:"));
+        steps.then(format!("Disabling {names}"), |watch| {
+            let changed = watch.session.edit(client_name, |it: &mut Configuration| {
+                let changed = self.resources.disable(it, clock::now().into());
+                changed.map_err(|id| refusal(cannot_stop(&id)).followed_by("Nothing was changed."))
+            })?;
+            disabled.replace(Some(changed));
+            Ok(())
+        });
         let command = if self.units.is_empty() { "resource delete" } else { "service remove" };
-        stopped.map_err(|it| {
-            it.followed_by(&format!(
-                "It stays configured and disabled; 'systole {command}' finishes the removal."
-            ))
-        })?;
-        watch.session.edit(client_name, |it: &mut Configuration| {
-            disabled.restore(it);
-            edit(it)
+        steps.on_failure(format!(
+            "It stays configured and disabled; 'systole {command}' finishes the removal."
+        ));
+        steps.then("Waiting for the stop", |watch| self.await_stop(watch));
+        steps.then(format!("Removing {names} from the configuration"), |watch| {
+            let edited = watch.session.edit(client_name, |it: &mut Configuration| {
+                disabled.borrow().iter().for_each(|changed| changed.restore(it));
+                edit(it)
+            })?;
+            result.replace(Some(edited));
+            Ok(())
+        });
+        steps.carry_out(watch)?;
+        Ok(result.into_inner().expect("the last step has stored its result"))
+    }
+
+    fn await_stop(&self, watch: &mut Watch<'_>) -> Result<(), Problem> {
+        watch.poll(|session| match self.resources.progress(&session.cib()?, clock::now().into()) {
+            Progress::Done => Ok(None),
+            Progress::Stopping(id) => Ok(Some(format!("the stop of {id}"))),
+            Progress::Stuck(id) => Err(refusal(cannot_stop(&id))),
         })
     }
 

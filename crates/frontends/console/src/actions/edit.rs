@@ -203,6 +203,7 @@ fn add_service(configuration: &mut Configuration, answers: &[Pair], cluster: &Cl
         .chain(plan.host_steps())
         .chain(plan.warnings.clone())
         .map(|it| it + ".")
+        .chain(plan.file_notes())
         .collect())
 }
 

@@ -104,7 +104,7 @@ pub fn apply(
     if let Some(plan) = work_on_hosts(&scene, wishes, &mut client)? {
         return with_watch(client, ADDRESS_START, |watch| {
             let warnings = plan.try_out(watch)?;
-            plan.carry_out(watch, CLIENT).map(|()| warnings)
+            plan.steps(CLIENT).carry_out(watch).map(|()| warnings)
         });
     }
     let edit = |it: &mut change::Configuration| edit_all(it, wishes, cluster);

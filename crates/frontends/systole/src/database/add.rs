@@ -3,15 +3,17 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use change::services::{Services, ids};
 use change::{Change, Configuration};
 use commands::service::{check_address, databases};
+use commands::steps::{Mode, Steps};
 use commands::watch::Watch;
 use commands::{Problem, Session, exit};
 use postgresql_types::jobs::{Job, Replaces};
 use postgresql_types::{Database, size};
 
 use super::survey::{self, Survey, refuse};
-use super::{announce, find, hosts, progress, refusal, unchanged};
+use super::{find, hosts, progress, refusal, unchanged};
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -70,15 +72,25 @@ impl Add {
         let ((address, _), mut session) = (self.address()?, Session::open(None)?);
         let mut watch = crate::steps::watch(&mut session, self.timeout);
         let configuration = watch.until(|_| Ok(None))?.configuration;
-        let database = match databases(&configuration).iter().any(|it| configuration.id(*it) == self.name()) {
-            true => self.existing(&configuration, address)?,
-            false => self.create(&mut watch, address)?,
+        let mode = Mode { dry_run: self.dry_run, yes: self.yes };
+        let database = if databases(&configuration).iter().any(|it| configuration.id(*it) == self.name()) {
+            let database = self.existing(&configuration, address)?;
+            println!("{} is a database of the cluster already.", self.name());
+            if !self.dry_run {
+                let mut steps = Steps::new("");
+                await_copies(&mut steps, &database);
+                steps.carry_out(&mut watch)?;
+            }
+            database
+        } else {
+            let plan = self.plan(&mut watch, address).map_err(unchanged)?;
+            warn(&plan.survey, address);
+            self.steps(&plan).run(&mut watch, mode)?;
+            plan.database
         };
-        let Some(database) = database else { return Ok(()) };
-        let followed = progress::follow(&mut watch, &database, &database.names());
-        followed.map_err(|it| {
-            it.followed_by("The cluster keeps the database. 'systole database status' shows how it goes on.")
-        })?;
+        if self.dry_run {
+            return Ok(());
+        }
         println!(
             "{} is replicated, and can fail over. Clients connect to {}.",
             self.name(),
@@ -88,64 +100,56 @@ impl Add {
     }
 
     /// An earlier run has handed the server over.
-    fn existing(&self, configuration: &Configuration, address: IpAddr) -> Result<Option<Database>, Problem> {
+    fn existing(&self, configuration: &Configuration, address: IpAddr) -> Result<Database, Problem> {
         let (name, database) = (self.name(), find(configuration, Some(self.name()))?);
-        let ip = configuration
-            .resource(&format!("{name}-address"))
-            .and_then(|it| configuration.parameter(it, "ip"));
+        let services = Services::of(configuration);
+        let addresses = services.find(name).into_iter().flat_map(|it| it.addresses());
+        let has_address =
+            addresses.filter_map(|it| it.value.as_ref()?.parse().ok()).any(|it: IpAddr| it == address);
         let has_nodes = self.nodes.is_empty()
             || self.nodes.len() == database.members.len()
                 && self.nodes.iter().all(|it| database.member(it).is_some());
-        if ip.and_then(|it| it.parse().ok()) != Some(address)
-            || !has_nodes
-            || self.port.is_some_and(|it| it != database.layout.port)
-        {
+        if !has_address || !has_nodes || self.port.is_some_and(|it| it != database.layout.port) {
             return Err(unchanged(refusal(format!(
                 "{name} is a replicated database already, with another address, port or nodes. For a second one, add --name. To change \
                  the nodes, run 'systole database remove' first."
             ))));
         }
-        println!("{name} is a database of the cluster already.");
-        Ok((!self.dry_run).then_some(database))
+        Ok(database)
     }
 
-    /// `None` after a dry run.
-    fn create(&self, watch: &mut Watch<'_>, address: IpAddr) -> Result<Option<Database>, Problem> {
-        let Plan { first, survey, database, changes } = self.plan(watch, address).map_err(unchanged)?;
-        let origin = &survey.origin;
-        origin.warnings.iter().for_each(|text| eprintln!("Warning: {}", commands::plain(text)));
-        if !origin.has_client_rules {
-            eprintln!(
-                "Warning: no client can connect to {address} yet, because pg_hba.conf admits none from another host. Add a line for \
-                 your clients now, or later on every member."
-            );
-        }
-        let title = format!("Adding {}:", self.name());
-        if !announce(&title, &describe(&survey, &database, &first), self.dry_run, self.yes)? {
-            return Ok(None);
-        }
-        let as_before = |it: Problem| {
-            it.followed_by(&format!(
-                "The server on {first} runs as before. Run this command again to continue."
-            ))
-        };
-        println!("Preparing the hosts...");
+    fn steps<'a>(&self, plan: &'a Plan) -> Steps<'a> {
+        let Plan { first, survey, database, changes } = plan;
+        let mut steps = Steps::new(format!("Adding {}:", self.name()));
+        steps.ask_first();
+        steps
+            .on_failure(format!("The server on {first} runs as before. Run this command again to continue."));
         let job = Job::Prepare { database: database.clone(), name: first.clone(), sources: survey.sources() };
-        hosts::perform(watch.session, std::slice::from_ref(&first), job).map_err(as_before)?;
-        for name in database.names().into_iter().filter(|it| *it != first) {
-            let replaces = if self.replace.contains(&name) { Replaces::UserData } else { Replaces::Empty };
+        let text = "pg_hba.conf admits the new role 'systole' from the members only";
+        steps.push(hosts::step(std::slice::from_ref(first), text, job));
+        for name in database.names().into_iter().filter(|it| it != first) {
             let job = Job::Join {
                 database: database.clone(),
                 name: name.clone(),
                 source: first.clone(),
-                replaces,
+                replaces: if self.replace.contains(&name) { Replaces::UserData } else { Replaces::Empty },
                 bundle: None,
             };
-            hosts::perform(watch.session, &[name], job).map_err(as_before)?;
+            let text =
+                format!("{}it gets a copy of the data and the configuration", set_aside(survey, &name));
+            steps.push(hosts::step(&[name], &text, job));
         }
-        println!("Handing the server over to the cluster...");
-        watch.session.edit("systole", |it| apply(it, &changes)).map_err(as_before)?;
-        Ok(Some(database))
+        let origin = &survey.origin;
+        let text = format!(
+            "{first}: PostgreSQL {} in {} ({}) restarts once, now, and becomes the primary",
+            origin.major,
+            origin.layout.datadir.display(),
+            size(origin.bytes)
+        );
+        steps.then(text, move |watch| watch.session.edit("systole", |it| apply(it, changes)));
+        await_copies(&mut steps, database);
+        steps.note(&for_clients(database));
+        steps
     }
 
     fn plan(&self, watch: &mut Watch<'_>, address: IpAddr) -> Result<Plan, Problem> {
@@ -166,7 +170,7 @@ impl Add {
             return usage(format!("--replace {node}: that is not one of the standbys"));
         }
         change::configuration::check_id(name, "name").map_err(|text| Problem::new(exit::USAGE, text))?;
-        let taken = [name.to_owned(), format!("{name}-clone"), format!("{name}-address")]
+        let taken = [name.to_owned(), ids::clone(name), ids::address(name, 1)]
             .into_iter()
             .find(|it| configuration.defines(it));
         let taken = taken
@@ -219,37 +223,51 @@ fn apply(configuration: &mut Configuration, changes: &[Change]) -> Result<(), Pr
     Ok(changes.iter().try_for_each(|it| change::apply(configuration, it, false).map(drop))?)
 }
 
-fn describe(survey: &Survey, database: &Database, first: &str) -> Vec<String> {
-    let origin = &survey.origin;
-    let mut lines = vec![format!(
-        "  {first}: PostgreSQL {} in {} ({}) restarts once, now, and becomes the primary",
-        origin.major,
-        origin.layout.datadir.display(),
-        size(origin.bytes)
-    )];
-    for (node, checked) in survey.hosts.iter().filter(|it| it.0 != first) {
-        let aside = match (&checked.instance, checked.has_user_data) {
-            (None, _) => String::new(),
-            (Some(_), false) => "its empty instance is set aside, and ".to_owned(),
-            (Some(path), true) => format!("the user data in {} is set aside, and ", path.display()),
-        };
-        lines.push(format!("  {node}: {aside}it gets a copy of the data and the configuration"));
+fn await_copies<'a>(steps: &mut Steps<'a>, database: &'a Database) {
+    steps.on_failure("The cluster keeps the database. 'systole database status' shows how it goes on.");
+    steps.then("the standbys copy the data, until they stream", move |watch| {
+        progress::follow(watch, database, &database.names())
+    });
+}
+
+fn warn(survey: &Survey, address: IpAddr) {
+    survey.origin.warnings.iter().for_each(|text| eprintln!("Warning: {}", commands::plain(text)));
+    if !survey.origin.has_client_rules {
+        eprintln!(
+            "Warning: no client can connect to {address} yet, because pg_hba.conf admits none from another host. Add a line for \
+             your clients now, or later on every member."
+        );
     }
+}
+
+/// What happens to a standby's own instance, as the beginning of a sentence.
+fn set_aside(survey: &Survey, node: &str) -> String {
+    match survey.hosts.get(node).and_then(|it| Some((it.instance.as_ref()?, it.has_user_data))) {
+        None => String::new(),
+        Some((_, false)) => "its empty instance is set aside, and ".to_owned(),
+        Some((path, true)) => format!("the user data in {} is set aside, and ", path.display()),
+    }
+}
+
+fn for_clients(database: &Database) -> String {
     let commits = match database.members.len() {
-        2 => "  Each commit waits for the standby. While one node is out, commits have only one copy"
-            .to_owned(),
-        count => format!(
-            "  Each commit waits for {} of the {} standbys, and is blocked without them",
-            count / 2,
-            count - 1
-        ),
+        2 => {
+            "Each commit waits for the standby. While one node is out, commits have only one copy".to_owned()
+        }
+        count => {
+            format!(
+                "Each commit waits for {} of the {} standbys, and is blocked without them",
+                count / 2,
+                count - 1
+            )
+        }
     };
-    lines.extend([
-        "  The server listens on all addresses. pg_hba.conf admits the new role 'systole' from the members only".to_owned(),
-        "What changes for clients:".to_owned(),
-        commits,
-        "  Every restart or failover empties unlogged tables".to_owned(),
-        "  A base backup may contain standby.signal: delete that file after a restore".to_owned(),
-    ]);
-    lines
+    [
+        "What changes for clients:",
+        "The server listens on all addresses",
+        &commits,
+        "Every restart or failover empties unlogged tables",
+        "A base backup may contain standby.signal: delete that file after a restore",
+    ]
+    .join("\n  ")
 }

@@ -1,5 +1,6 @@
 //! Has the agent do a job on some hosts. The daemon checks the permission, and the host service carries the job there.
 
+use commands::steps::Step;
 use commands::{Problem, Session};
 use postgresql_types::jobs::{Job, Order, Outcome, Reply};
 
@@ -26,7 +27,12 @@ pub fn all(session: &mut Session, nodes: &[String], job: Job) -> Result<Vec<(Str
     }
 }
 
-/// Prints what the hosts have to say about it.
+/// The step in which these nodes do the job. It prints what the hosts have to say about it.
+pub fn step<'a>(nodes: &[String], text: &str, job: Job) -> Step<'a> {
+    let nodes = nodes.to_vec();
+    Step::new(format!("{}: {text}", nodes.join(", ")), move |watch| perform(watch.session, &nodes, job))
+}
+
 pub fn perform(session: &mut Session, nodes: &[String], job: Job) -> Result<(), Problem> {
     for (node, outcome) in all(session, nodes, job)? {
         if let Outcome::Done(lines) = outcome {

@@ -9,7 +9,6 @@ mod status;
 mod survey;
 mod switchover;
 
-use std::io::IsTerminal;
 use std::process::ExitCode;
 
 use change::Configuration;
@@ -107,14 +106,4 @@ fn state<'s>(
 ) -> Result<&'s view::health::database::Database, Problem> {
     let found = service(now, database).and_then(|it| it.database.as_ref());
     found.ok_or_else(|| refusal(format!("{} has been removed meanwhile", database.resource)))
-}
-
-/// Prints the plan, and asks at a terminal. Gives whether to go on.
-fn announce(title: &str, lines: &[String], dry_run: bool, yes: bool) -> Result<bool, Problem> {
-    println!("{}", if dry_run { "Nothing was done. This is what would happen now:" } else { title });
-    lines.iter().for_each(|line| println!("{}", commands::plain(line)));
-    if !dry_run && !yes && std::io::stdin().is_terminal() && !crate::trial::agrees("Continue?") {
-        return Err(refusal("not confirmed: nothing was changed"));
-    }
-    Ok(!dry_run)
 }

@@ -1,9 +1,12 @@
 //! `systole database rebuild`.
 
+use commands::steps::{Mode, Steps};
+use commands::watch::Watch;
 use commands::{Problem, Session};
+use postgresql_types::Database;
 use postgresql_types::jobs::{Job, Replaces};
 
-use super::{announce, check_member, find, hosts, progress, refusal, state, unchanged};
+use super::{check_member, find, hosts, progress, refusal, state, unchanged};
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -44,42 +47,54 @@ impl Rebuild {
             Some(primary) => Ok(primary.node.clone()),
         };
         let source = source.map_err(|text| unchanged(refusal(text)))?;
-        let mut lines = vec![format!("  {node}: its data is set aside, and it gets a copy from {source}")];
-        lines.extend(
-            copies
-                .obstacle_with(|it| it.node != *node)
-                .map(|it| format!("  Commits wait until the copy is complete, because {it}")),
-        );
-        if !announce(&format!("Rebuilding the copy of {id}:"), &lines, self.dry_run, self.yes)? {
-            return Ok(());
+        let mut steps = Steps::new(format!("Rebuilding the copy of {id}:"));
+        steps.ask_first();
+        steps.then(format!("{node}: its data is set aside, and it gets a copy from {source}"), |watch| {
+            self.set_aside(watch, &database, &source)
+        });
+        let is_in_service =
+            now.is_online(node) && !commands::drain::mark::is_standby(&now.configuration, node);
+        steps.on_failure("'systole database status' shows how it goes on.");
+        if is_in_service && copies.member(node).is_some_and(|it| it.role.is_none()) {
+            steps.then(format!("{node}: its failures are cleared, so that the cluster starts it"), |watch| {
+                let cleanup = api::Operation::Cleanup {
+                    resource: Some(id.clone()),
+                    node: Some(node.clone()),
+                    action: None,
+                    interval_ms: None,
+                };
+                watch.session.client()?.operate(&cleanup)?;
+                Ok(())
+            });
         }
+        if is_in_service {
+            steps.then(format!("{node}: it copies the data, until it streams"), |watch| {
+                progress::follow(watch, &database, std::slice::from_ref(node))
+            });
+        }
+        if let Some(obstacle) = copies.obstacle_with(|it| it.node != *node) {
+            steps.note(&format!("  Commits wait until the copy is complete, because {obstacle}"));
+        }
+        match steps.run(&mut watch, Mode { dry_run: self.dry_run, yes: self.yes })? {
+            true if is_in_service => println!("{node} streams from the primary again."),
+            true => println!("The copy begins when {node} is in service."),
+            false => {}
+        }
+        Ok(())
+    }
+
+    fn set_aside(&self, watch: &mut Watch<'_>, database: &Database, source: &str) -> Result<(), Problem> {
         // the answer may have taken long
-        if state(&watch.until(|_| Ok(None))?, &database)?.primary().is_none_or(|it| it.node != source) {
+        if state(&watch.until(|_| Ok(None))?, database)?.primary().is_none_or(|it| it.node != source) {
             return Err(unchanged(refusal(format!("{source} is no longer the primary"))));
         }
         let job = Job::Join {
             database: database.clone(),
-            name: node.clone(),
-            source,
+            name: self.node.clone(),
+            source: source.to_owned(),
             replaces: Replaces::Anything,
             bundle: None,
         };
-        hosts::perform(watch.session, std::slice::from_ref(node), job)?;
-        if !now.is_online(node) || commands::drain::mark::is_standby(&now.configuration, node) {
-            println!("The copy begins when {node} is in service.");
-            return Ok(());
-        }
-        if copies.member(node).is_some_and(|it| it.role.is_none()) {
-            let cleanup = api::Operation::Cleanup {
-                resource: Some(id.clone()),
-                node: Some(node.clone()),
-                action: None,
-                interval_ms: None,
-            };
-            watch.session.client()?.operate(&cleanup)?;
-        }
-        progress::follow(&mut watch, &database, std::slice::from_ref(node))?;
-        println!("{node} streams from the primary again.");
-        Ok(())
+        hosts::perform(watch.session, std::slice::from_ref(&self.node), job)
     }
 }

@@ -1,15 +1,14 @@
 //! `systole database remove`, which is also the emergency exit. It needs no quorum, and can be repeated.
 
+use change::services::Services;
 use change::{Change, Configuration};
+use commands::steps::{Mode, Steps};
 use commands::watch::{Snapshot, Watch};
 use commands::{Problem, Session, exit, own};
-use postgresql_types::Database;
 use postgresql_types::jobs::{Job, Outcome};
+use postgresql_types::{Database, KEEPS};
 
-use super::{announce, check_member, clone_of, find, hosts, refusal, state, unchanged};
-
-/// The meta attribute that names the kept node, once the removal has begun.
-const KEEPS: &str = "systole-keeps";
+use super::{check_member, clone_of, find, hosts, refusal, state, unchanged};
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -54,28 +53,42 @@ impl Remove {
         let now = watch.until(|_| Ok(None))?;
         let database = find(&now.configuration, self.name.as_deref())?;
         let (id, plan) = (&database.resource, self.plan(&mut watch, &now, &database).map_err(unchanged)?);
-        let mut lines =
-            vec![format!("  {keep}: its server restarts once, as a plain server. The address stays there")];
-        lines.extend(
-            plan.others.iter().map(|it| format!("  {it}: its copy is stopped and retired; the data stays")),
-        );
-        lines.extend(plan.absent.iter().map(|it| format!("  {it}: taken to be off")));
-        lines.extend(plan.loss.iter().map(|it| format!("  {it}")));
-        if !announce(&format!("Removing {id}:"), &lines, self.dry_run, self.yes)? {
-            return Ok(());
+        let mode = Mode { dry_run: self.dry_run, yes: self.yes };
+        if self.steps(&now, &database, &plan).run(&mut watch, mode)? {
+            println!("{id} is a plain server on {keep}, and no longer fails over.");
+            advise(&now, &database, &plan);
         }
-        self.stop(&mut watch, &database, &plan)?;
-        let again =
-            |it: Problem| it.followed_by("The database may be down. Run this command again to continue.");
-        hosts::perform(watch.session, &plan.others, Job::Retire { database: database.clone() })
-            .map_err(again)?;
-        let job = Job::Release { database: database.clone(), keeps_access: !plan.absent.is_empty() };
-        hosts::perform(watch.session, std::slice::from_ref(keep), job).map_err(again)?;
-        let removal = Change::DeleteResources { resources: vec![clone_of(&now, &database)] };
-        watch.session.edit("systole", |it| Ok::<_, Problem>(change::apply(it, &removal, true)?))?;
-        println!("{id} is a plain server on {keep}, and no longer fails over.");
-        advise(&now, &database, &plan);
         Ok(())
+    }
+
+    fn steps<'a>(&'a self, now: &Snapshot, database: &'a Database, plan: &'a Plan) -> Steps<'a> {
+        let (id, clone) = (&database.resource, clone_of(now, database));
+        let mut steps = Steps::new(format!("Removing {id}:"));
+        steps.ask_first();
+        for node in &plan.absent {
+            steps.then(format!("{node}: taken to be off"), move |_| {
+                confirm_off(node);
+                Ok(())
+            });
+        }
+        if kept_node(&now.configuration, &clone).as_ref() != Some(&self.keep) {
+            let text = format!("{id} is disabled, and its address stays on {}", self.keep);
+            steps.then(text, move |watch| self.begin(watch, database, plan));
+        }
+        steps.on_failure("The database may be down. Run this command again to continue.");
+        steps.then("all copies stop", move |watch| self.await_stop(watch, database));
+        if !plan.others.is_empty() {
+            let job = Job::Retire { database: database.clone() };
+            steps.push(hosts::step(&plan.others, "the copy is retired; the data stays", job));
+        }
+        let job = Job::Release { database: database.clone(), keeps_access: !plan.absent.is_empty() };
+        steps.push(hosts::step(std::slice::from_ref(&self.keep), "its server starts as a plain server", job));
+        let removal = Change::DeleteResources { resources: vec![clone] };
+        steps.then(format!("{id} is removed from the configuration"), move |watch| {
+            watch.session.edit("systole", |it| Ok::<_, Problem>(change::apply(it, &removal, true)?)).map(drop)
+        });
+        plan.loss.iter().for_each(|loss| steps.note(&format!("  {loss}")));
+        steps
     }
 
     fn plan(&self, watch: &mut Watch<'_>, now: &Snapshot, database: &Database) -> Result<Plan, Problem> {
@@ -137,28 +150,19 @@ impl Remove {
     }
 
     /// Binds the address to the kept node, and has the cluster stop all copies.
-    fn stop(&self, watch: &mut Watch<'_>, database: &Database, plan: &Plan) -> Result<(), Problem> {
-        for node in &plan.absent {
-            // otherwise the cluster waits for its fencing
-            let ended = own::ask("stonith_admin", &["--confirm", node]);
-            if ended.code != 0 {
-                eprintln!(
-                    "Warning: the cluster has not taken the confirmation for {node}: {}",
-                    ended.stderr.trim()
-                );
-            }
-        }
+    fn begin(&self, watch: &mut Watch<'_>, database: &Database, plan: &Plan) -> Result<(), Problem> {
         let live = watch.until(|_| Ok(None))?.live;
-        watch.session.client()?.combine_writes();
         watch.session.edit("systole", |configuration: &mut Configuration| {
             let now = Snapshot::with(live.clone(), configuration.clone());
             let primary = state(&now, database)?.primary().map(|it| &it.node);
-            let has_begun = kept_node(configuration, &clone_of(&now, database)).is_some();
-            if primary.map_or(plan.loss.is_none() && !has_begun, |it| *it != self.keep) {
+            if primary.map_or(plan.loss.is_none(), |it| *it != self.keep) {
                 return Err(unchanged(refusal("the primary has changed meanwhile")));
             }
-            self.edit(configuration, database, &clone_of(&now, database))
-        })?;
+            self.edit(configuration, &clone_of(&now, database))
+        })
+    }
+
+    fn await_stop(&self, watch: &mut Watch<'_>, database: &Database) -> Result<(), Problem> {
         watch.until(|now| {
             let copies = state(now, database)?;
             if let Some(other) = copies.primary().filter(|it| it.node != self.keep) {
@@ -176,13 +180,11 @@ impl Remove {
         Ok(())
     }
 
-    fn edit(
-        &self,
-        configuration: &mut Configuration,
-        database: &Database,
-        clone: &str,
-    ) -> Result<(), Problem> {
-        let address = format!("{}-address", database.resource);
+    fn edit(&self, configuration: &mut Configuration, clone: &str) -> Result<(), Problem> {
+        let services = Services::of(configuration);
+        let parts = services.find(clone).into_iter().flat_map(|it| it.addresses());
+        let mut addresses = Vec::from_iter(parts.map(|it| &*it.top));
+        addresses.dedup();
         let all =
             configuration.section("constraints").map(|it| configuration.children(it)).unwrap_or_default();
         let names = |it: xml::NodeId, id: &str| {
@@ -191,25 +193,60 @@ impl Remove {
         let places = |it: xml::NodeId| {
             configuration.name(it) == "rsc_location" && !configuration.attribute(it, "node").is_empty()
         };
-        let ties = all.into_iter().filter(|it| names(*it, &address) && (names(*it, clone) || places(*it)));
+        let is_of_address = |it: xml::NodeId| addresses.iter().any(|address| names(it, address));
+        let ties = all.into_iter().filter(|it| is_of_address(*it) && (names(*it, clone) || places(*it)));
         let ids = Vec::from_iter(ties.map(|it| configuration.id(it).to_owned()));
         let values = [(KEEPS, &*self.keep), ("target-role", "Stopped")]
             .map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let changes = [
-            (!ids.is_empty()).then_some(Change::DeleteConstraints { ids }),
-            configuration.resource(&address).map(|_| wizards::only_on(&address, &self.keep, "INFINITY")),
-            Some(Change::SetEnabled { resources: vec![clone.to_owned()], enabled: false }),
-            Some(Change::SetMeta { resource: clone.to_owned(), values: values.to_vec() }),
-        ];
-        Ok(changes.iter().flatten().try_for_each(|it| change::apply(configuration, it, true).map(drop))?)
+        let mut changes = Vec::from_iter((!ids.is_empty()).then_some(Change::DeleteConstraints { ids }));
+        changes.extend(addresses.iter().map(|address| wizards::only_on(address, &self.keep, "INFINITY")));
+        changes.push(Change::SetEnabled { resources: vec![clone.to_owned()], enabled: false });
+        changes.push(Change::SetMeta { resource: clone.to_owned(), values: values.to_vec() });
+        changes.iter().try_for_each(|it| change::apply(configuration, it, true).map(drop))?;
+        ban(configuration, clone)
     }
 }
 
-/// That of a removal that has begun. A database that was enabled again may have had another primary since.
+/// Otherwise the cluster waits for the node's fencing.
+fn confirm_off(node: &str) {
+    let ended = own::ask("stonith_admin", &["--confirm", node]);
+    if ended.code != 0 {
+        eprintln!("Warning: the cluster has not taken the confirmation for {node}: {}", ended.stderr.trim());
+    }
+}
+
+fn ban_id(clone: &str) -> String {
+    format!("{clone}-removal")
+}
+
+/// Keeps the database off all nodes, also if somebody enables it. The removal of the clone deletes this constraint.
+fn ban(configuration: &mut Configuration, clone: &str) -> Result<(), Problem> {
+    let id = ban_id(clone);
+    if configuration.defines(&id) {
+        return Ok(());
+    }
+    let section = configuration.section("constraints");
+    let mut parent = section.ok_or_else(|| refusal("the configuration has no section for constraints"))?;
+    let (rule, expression) = (format!("{id}-rule"), format!("{id}-expression"));
+    let elements: [(&str, &[(&str, &str)]); 3] = [
+        ("rsc_location", &[("id", &id), ("rsc", clone)]),
+        ("rule", &[("id", &rule), ("score", "-INFINITY")]),
+        ("expression", &[("id", &expression), ("attribute", "#uname"), ("operation", "defined")]),
+    ];
+    for (tag, attributes) in elements {
+        parent = configuration.document.append_element(parent, tag);
+        for (name, value) in attributes {
+            configuration.document.set_attribute(parent, name, value);
+        }
+    }
+    Ok(())
+}
+
+/// That of a removal that has begun. Only the [`ban`] proves that no other copy has been the primary since.
 fn kept_node(configuration: &Configuration, clone: &str) -> Option<String> {
-    let clone = configuration.resource(clone)?;
-    let is_stopped = configuration.meta(clone, "target-role")?.eq_ignore_ascii_case("Stopped");
-    configuration.meta(clone, KEEPS).filter(|_| is_stopped)
+    configuration
+        .meta(configuration.resource(clone)?, KEEPS)
+        .filter(|_| configuration.defines(&ban_id(clone)))
 }
 
 fn advise(before: &Snapshot, database: &Database, plan: &Plan) {

@@ -1,10 +1,9 @@
 //! `systole service add`: a systemd unit becomes a service of the cluster.
 
-use std::io::IsTerminal;
-
 use api::CheckAction;
 use change::{Configuration, Pair};
 use commands::service::Plan;
+use commands::steps::Mode;
 use commands::watch::Watch;
 use commands::{Problem, Session, exit};
 use view::health::State;
@@ -29,7 +28,7 @@ pub struct Add {
     /// The id of the resource. Default: the unit's name
     #[arg(long, value_name = "ID")]
     name: Option<String>,
-    /// Where it starts or keeps running; copies on other nodes are stopped
+    /// Where it starts or keeps running; copies on other nodes are stopped. Default: where it runs, or this node if its files differ between the hosts
     #[arg(long)]
     node: Option<String>,
     /// How to ask the service as a client would: a URL, a TCP port, or the name of a script
@@ -44,12 +43,16 @@ pub struct Add {
     /// Check the hosts and show the preview, without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask before copies are stopped, or about local data; include no further units, and run no test
+    /// Do not ask before copies are stopped, or about local data or differing files; include no further units, and run no test
     #[arg(short, long)]
     yes: bool,
 }
 
 impl Add {
+    fn mode(&self) -> Mode {
+        Mode { dry_run: self.dry_run, yes: self.yes }
+    }
+
     fn unit(&self) -> &String {
         self.units.iter().find(|it| !it.ends_with(".mount")).unwrap_or(&self.units[0])
     }
@@ -66,12 +69,11 @@ impl Add {
             )
         };
         let first = plan(&others)?;
-        let (count, asks) = (others.len(), !self.yes && !self.dry_run && std::io::stdin().is_terminal());
+        let count = others.len();
         let is_wanted = |unit: &&String| {
-            asks && crate::trial::agrees(&format!(
-                "{} pulls in {unit}. Include it, so that it moves with the service?",
-                first.id
-            ))
+            let offer =
+                format!("{} pulls in {unit}. Include it, so that it moves with the service?", first.id);
+            self.mode().accepts(&offer)
         };
         others.extend(first.offers.iter().filter(is_wanted).cloned());
         if others.len() == count { Ok(first) } else { plan(&others) }
@@ -112,31 +114,21 @@ pub(super) fn add(arguments: &Add) -> Result<(), Problem> {
     let mut watch = crate::steps::watch(&mut session, arguments.timeout);
     let tried = plan.try_out(&mut watch).map_err(unchanged)?;
     plan.warnings.iter().chain(&tried).for_each(|text| eprintln!("Warning: {}", commands::plain(text)));
-    let mut lines = String::from_iter(plan.host_steps().iter().map(|line| format!("  {line}\n")));
+    let mut steps = plan.steps("systole");
     if plan.changes_configuration() {
-        lines += &preview::text(&forecast(watch.session, &plan, configuration).map_err(unchanged)?);
+        steps.note(&preview::text(&forecast(watch.session, &plan, configuration).map_err(unchanged)?));
     }
-    match (lines.is_empty(), arguments.dry_run) {
-        (true, _) => println!("Nothing to do: {} is a service of the cluster already.", plan.id),
-        (false, true) => print!("Nothing was done. This is what would happen now:\n{lines}"),
-        (false, false) => print!("Adding {}:\n{lines}", plan.id),
+    plan.file_notes().iter().for_each(|line| steps.note(line));
+    if steps.is_empty() {
+        println!("Nothing to do: {} is a service of the cluster already.", plan.id);
+    } else {
+        steps.run(&mut watch, arguments.mode())?;
     }
     if arguments.dry_run {
         return Ok(());
     }
-    if (plan.interrupts() || plan.leaves_data)
-        && !arguments.yes
-        && std::io::stdin().is_terminal()
-        && !crate::trial::agrees("Continue?")
-    {
-        return Err(Problem::new(exit::ERROR, "not confirmed: nothing was changed"));
-    }
-    if !lines.is_empty() {
-        plan.carry_out(&mut watch, "systole")?;
-    }
     report(&mut watch, &plan.id)?;
-    let asks = !arguments.yes && std::io::stdin().is_terminal();
-    super::test::offer(&mut session, &plan.id, arguments.timeout, asks)
+    super::test::offer(&mut session, &plan.id, arguments.timeout, arguments.mode().asks())
 }
 
 /// The preview. A service that the cluster would not start, or would move, is refused.
@@ -163,6 +155,15 @@ fn forecast(
             plan.id,
             down.cause.sentence(),
             down.cause.advice(view::why::Manager::Systole)
+        ));
+    }
+    let starts_on =
+        |node| preview.services.iter().any(|it| it.resource == plan.id && it.after.contains_key(node));
+    if let Some(node) = plan.chosen_node().filter(|node| !starts_on(*node)) {
+        return refusal(format!(
+            "the files of {} differ between the hosts, and the cluster would not start it on {node}, where this command runs: \
+             put that node into service, or name the node with the right files (--node)",
+            plan.id
         ));
     }
     if let Some(node) = &plan.running_on {

@@ -5,6 +5,7 @@ mod address;
 mod files;
 mod list;
 mod manage;
+mod remove;
 mod sync;
 mod test;
 
@@ -31,7 +32,7 @@ pub enum Command {
     /// Start a service on each other node in turn, and report each outage
     Test(test::Test),
     /// Stop a service, and remove it with its address, sockets and further units
-    Remove(manage::Remove),
+    Remove(remove::Remove),
     /// Give a service another address, together with its check
     Address(address::Address),
     /// List a service's files, or add and exclude paths

@@ -8,6 +8,7 @@ pub(crate) mod items;
 pub(crate) mod lines;
 pub mod merge;
 mod names;
+mod new_units;
 mod packages;
 pub mod policy;
 pub mod record;
@@ -20,6 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 pub use lines::host_words;
+pub use new_units::of_units;
 pub use service::Service;
 pub(crate) use service::script_seeds;
 

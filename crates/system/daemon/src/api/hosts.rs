@@ -134,19 +134,38 @@ async fn against_hosts(caller: &Caller) -> Answer<Option<&'static str>> {
 #[utoipa::path(post, path = "/v1/database", request_body = Object,
     responses((status = 200, body = Vec<Object>), (status = 403, body = Problem), (status = 502, body = Problem)))]
 pub(super) async fn database(caller: Caller, Sent(order): Sent<Order>) -> Answer<Json<serde_json::Value>> {
-    if let Some(reason) = against_hosts(&caller).await? {
-        return Err(
-            Problem::new("permission-denied", 4, format!("the hosts cannot be checked: {reason}")).into()
-        );
-    }
+    admit_to_hosts(&caller).await?;
     if !order.job.only_reads() {
         let (user, nodes) =
             (caller.client.user.as_deref().unwrap_or("an unknown user"), order.nodes.join(", "));
         let text = format!("{user} has asked {} to {}", nodes.escape_default(), order.job);
         caller.context.journal.daemon(Severity::Notice, text);
     }
-    let arguments =
-        vec!["internal".to_owned(), "database".to_owned(), serde_json::to_string(&order).map_err(failed)?];
+    let order = serde_json::to_string(&order).map_err(failed)?;
+    carry(caller, vec!["internal".to_owned(), "database".to_owned(), order]).await
+}
+
+/// Has hosts do a job for one of Systole's commands. Only those should use it: the body may change with each release.
+#[utoipa::path(post, path = "/v1/host-jobs", request_body = Object,
+    responses((status = 200, body = Vec<Object>), (status = 403, body = Problem), (status = 502, body = Problem)))]
+pub(super) async fn jobs(
+    caller: Caller,
+    Sent(order): Sent<serde_json::Value>,
+) -> Answer<Json<serde_json::Value>> {
+    admit_to_hosts(&caller).await?;
+    let user = caller.client.user.as_deref().unwrap_or("an unknown user");
+    let arguments = ["internal", "job", "--", user, &order.to_string()].map(str::to_owned).to_vec();
+    carry(caller, arguments).await
+}
+
+async fn admit_to_hosts(caller: &Caller) -> Answer<()> {
+    against_hosts(caller).await?.map_or(Ok(()), |reason| {
+        Err(Problem::new("permission-denied", 4, format!("the hosts cannot be checked: {reason}")).into())
+    })
+}
+
+/// Runs the command that carries a job to the hosts, and gives their replies.
+async fn carry(caller: Caller, arguments: Vec<String>) -> Answer<Json<serde_json::Value>> {
     // a client that disconnects must not leave a step half done
     let replies = tokio::spawn(run(caller, arguments)).await.map_err(failed)??;
     Ok(Json(serde_json::from_slice(&replies).map_err(failed)?))

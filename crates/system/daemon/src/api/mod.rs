@@ -203,6 +203,7 @@ interface! {
     post "/v1/notices" => hosts::notice,
     post "/v1/units" => hosts::units,
     post "/v1/database" => hosts::database,
+    post "/v1/host-jobs" => hosts::jobs,
     post "/v1/report" => hosts::report,
     get "/v1/agents" => routes::list_agents,
     get "/v1/agents/metadata" => routes::agent_metadata,

@@ -36,7 +36,9 @@ pub(super) fn note(places: &Places, is_cleared: impl Fn(&str) -> bool, new: Opti
 
 pub(super) fn send(places: &Places, name: &str, target: &Target, message: &Message) -> io::Result<()> {
     let result = match target {
-        Target::Mail(address) => mail::send(address, message),
+        Target::Mail(address) => {
+            crate::host_mounts::enter(|| mail::send(address, message)).and_then(|sent| sent)
+        }
         Target::Webhook(url) => webhook::send(&String::from_utf8_lossy(url.bytes()), message),
     };
     let issue = result.as_ref().err().map(|error| {

@@ -96,6 +96,8 @@ fn details(unit: &Unit) -> io::Result<UnitDetails> {
         stops_with: unit.stops_with(),
         job: unit.job(),
         persistent: unit.get("Persistent") == "yes",
+        lacks_drop_in: unit.is_active() && !drop_in::exists(unit.name()),
+        false_condition: unit.false_condition(),
         start_timeout_s,
         stop_timeout_s,
         stop_risk: unit.stop_risk(None),
@@ -140,7 +142,6 @@ fn run_stop(unit: &str, is_init_script: bool) -> io::Result<()> {
 /// `systemctl disable` also removes the link to a unit file outside systemd's directories, so that is put back.
 fn disable(unit: &str) -> io::Result<()> {
     let directory = Path::new("/etc/systemd/system");
-    // the file itself may be hidden from this service, in a home directory
     let file = directory.join(unit).read_link().ok().map(|it| directory.join(it));
     output(&["systemctl", "disable", "--", unit])?;
     if let Some(file) = file.filter(|_| Unit::inspect(unit).is_ok_and(|it| it.load() == "not-found")) {

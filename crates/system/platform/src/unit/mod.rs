@@ -1,6 +1,7 @@
 //! Asks systemd about a unit, for `service add`, the host checks, `roll` and the console. Unit files are no source of settings: only systemd
 //! knows the result of generators, drop-ins, aliases and specifiers. All calls block.
 
+mod conditions;
 mod control;
 mod data;
 mod processes;
@@ -182,16 +183,20 @@ impl Unit {
         all.map(|(path, flag)| (path.to_owned(), flag == "yes)")).collect()
     }
 
-    /// The paths that its conditions and assertions require. `systemctl show` cannot print these.
+    /// The paths that its conditions and assertions require.
     pub fn required_paths(&self) -> io::Result<Vec<String>> {
+        Ok(self.conditions()?.lines().flat_map(values::required_paths).collect())
+    }
+
+    /// A line with its conditions, and one with its assertions. `systemctl show` cannot print these.
+    fn conditions(&self) -> io::Result<String> {
         let name = String::from_iter(self.name().bytes().map(|it| format!("_{it:02x}")));
         let object = format!("/org/freedesktop/systemd1/unit/{name}");
         let (service, interface) = ("org.freedesktop.systemd1", "org.freedesktop.systemd1.Unit");
-        let text = output(
+        output(
             "busctl",
             &["--timeout=2", "get-property", service, &object, interface, "Conditions", "Asserts"],
-        )?;
-        Ok(text.lines().flat_map(values::required_paths).collect())
+        )
     }
 
     /// The units that it cannot start without, and that cannot be loaded.

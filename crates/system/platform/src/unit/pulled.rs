@@ -68,7 +68,8 @@ impl Unit {
     }
 
     /// The services and mounts that it or its job pulls in, also indirectly, and that could move with it. Left out are mounts that
-    /// are made at boot, parts of the system, and units that another service needs. `is_related` names the other units of the service.
+    /// are made at boot, parts of the system, units whose start condition is false, and units that another service needs.
+    /// `is_related` names the other units of the service.
     pub fn pulled_in(&self, is_related: &dyn Fn(&str) -> bool) -> io::Result<Vec<Unit>> {
         let mut family = BTreeSet::from_iter(self.list("Names").into_iter().chain(self.job()));
         family.extend(self.list("PartOf").into_iter().chain([self.name().to_owned()]));
@@ -91,7 +92,8 @@ impl Unit {
         {
             family.remove(users.remove(at).1.name());
         }
-        Ok(users.into_iter().map(|it| it.1).collect())
+        // a group would count the skipped start as a failure
+        Ok(users.into_iter().map(|it| it.1).filter(|it| it.false_condition().is_none()).collect())
     }
 
     fn can_join_a_group(&self) -> bool {

@@ -125,6 +125,9 @@ fn requests_for(host: &Host, method: &str, path: &str) -> Vec<(String, Value)> {
         ("post", "/v1/database") => {
             post(vec![json!({ "nodes": ["node1"], "job": { "Discover": { "port": null } } })])
         }
+        ("post", "/v1/host-jobs") => post(vec![
+            json!({ "nodes": ["node1"], "job": { "ListFiles": { "units": ["db"], "nodes": [] } } }),
+        ]),
         ("post", "/v1/units") => post(vec![json!({ "unit": "db", "action": "inspect", "nodes": ["node1"] })]),
         // the archive is compressed: the test of the console's routes looks inside
         ("post", "/v1/report") => post(vec![json!({ "from": 2, "to": 1 })]),
