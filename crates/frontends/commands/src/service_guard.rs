@@ -84,7 +84,7 @@ pub fn try_check(
     watch: &mut Watch<'_>,
     unit: &str,
     check: &Check,
-    new_address: Option<IpAddr>,
+    new_addresses: &[IpAddr],
     force: bool,
 ) -> Result<Vec<String>, Problem> {
     let (mut tried, floating) =
@@ -92,7 +92,7 @@ pub fn try_check(
     if let Some(host) = tried.host_mut() {
         let addresses = resolve(host)?;
         if !addresses.iter().any(|it| it.is_loopback() || floating.contains(it)) {
-            if !new_address.is_some_and(|it| addresses.contains(&it)) {
+            if !new_addresses.iter().any(|it| addresses.contains(it)) {
                 let text =
                     format!("a check asks only localhost or the service's address, and {host} is neither");
                 return Err(Problem::new(exit::ERROR, text));

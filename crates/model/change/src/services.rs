@@ -33,14 +33,12 @@ pub fn address_parameter(agent: &str) -> Option<&'static str> {
 
 /// The ids that `systole service` and `systole database` give to the resources of a service. Numbers begin with 1.
 pub mod ids {
-    pub(super) const GROUP: &str = "-group";
-
     fn numbered(name: &str, part: &str, number: usize) -> String {
         if number == 1 { format!("{name}-{part}") } else { format!("{name}-{part}{number}") }
     }
 
     pub fn group(name: &str) -> String {
-        format!("{name}{GROUP}")
+        format!("{name}-group")
     }
 
     pub fn clone(name: &str) -> String {
@@ -53,6 +51,11 @@ pub mod ids {
 
     pub fn socket(name: &str, number: usize) -> String {
         numbered(name, "socket", number)
+    }
+
+    /// The name that an id of [`group`] was made from.
+    pub fn name_of_group(id: &str) -> Option<&str> {
+        id.strip_suffix("-group")
     }
 
     /// The name that an id of [`address`] was made from.
@@ -139,6 +142,11 @@ impl Service {
             Vec::from_iter(self.parts.iter().filter(|it| it.kind != Kind::Gateway).map(|it| &*it.top));
         all.dedup();
         all
+    }
+
+    /// The ids of the parts that serve clients, which are all but the ping of a gateway.
+    pub fn serving_ids(&self) -> Vec<String> {
+        self.parts.iter().filter(|it| it.kind != Kind::Gateway).map(|it| it.id.clone()).collect()
     }
 
     /// Whether this id means all of the service: its name, its outermost resource, or its only server.
@@ -341,7 +349,7 @@ impl Outermost {
             };
             self.parts.iter().any(|it| it.id == *name) && self.parts.iter().all(is_helper)
         };
-        let founder = self.id.strip_suffix(ids::GROUP).filter(is_founder);
+        let founder = ids::name_of_group(&self.id).filter(is_founder);
         self.database().map(|it| &*it.id).or(founder).unwrap_or(&self.id).to_owned()
     }
 

@@ -1,5 +1,7 @@
 //! What several wizards are made of.
 
+use std::net::IpAddr;
+
 use change::catalog::AgentName;
 use change::creation::Primitive;
 use change::operations::Operation;
@@ -106,6 +108,16 @@ pub(crate) fn address(id: &str, answers: &Answers) -> Draft {
 /// An address, without its parameters.
 pub(crate) fn floating(id: &str) -> Draft {
     primitive(id, "ocf:heartbeat:IPaddr2").times("20s", "20s", "10s", "20s")
+}
+
+/// The parameter for an IPv6 address. Without it, Linux takes the newest address as the source of the host's own connections,
+/// which then break when the address moves, or are rejected by a server that knows the hosts by their addresses.
+pub const NO_SOURCE: (&str, &str) = ("preferred_lft", "0");
+
+pub(crate) fn floating_ip(id: &str, ip: IpAddr, prefix: Option<u8>) -> Draft {
+    let prefix = prefix.map(|it| it.to_string()).unwrap_or_default();
+    let address = floating(id).with("ip", &ip.to_string()).with("cidr_netmask", &prefix);
+    if ip.is_ipv6() { address.with(NO_SOURCE.0, NO_SOURCE.1) } else { address }
 }
 
 pub(crate) fn filesystem(id: &str, answers: &Answers) -> Draft {

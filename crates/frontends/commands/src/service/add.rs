@@ -20,7 +20,7 @@ use super::gateway::Gateway;
 use super::hosts::Copies;
 use super::members::Members;
 use super::survey::Survey;
-use super::{first_address, primitives, refusal, short, sockets_of};
+use super::{Address, first_address, primitives, refusal, short, sockets_of};
 use crate::outlook::Outlook;
 use crate::watch::Watch;
 use crate::{Problem, exit, service_guard};
@@ -53,7 +53,8 @@ pub struct Plan {
     absent_member: Option<String>,
     /// A check or a unit is new, so the scope of the service's check is set.
     widens_check: bool,
-    ip: Option<IpAddr>,
+    /// All addresses that were asked for.
+    ips: Vec<IpAddr>,
     force: bool,
     disable: Vec<Copies>,
     stop: Vec<Copies>,
@@ -80,15 +81,16 @@ pub fn plan(
     configuration: &Configuration,
     given: &[Pair],
 ) -> Result<Plan, Problem> {
-    plan_with_members(client, configuration, given, &[])
+    plan_with_members(client, configuration, given, &[], &[])
 }
 
-/// The same for a service with further units, which join its group.
+/// The same for a service with further units and further addresses, which join its group.
 pub fn plan_with_members(
     mut client: Option<&mut Client>,
     configuration: &Configuration,
     given: &[Pair],
     others: &[String],
+    further: &[Address],
 ) -> Result<Plan, Problem> {
     let (mut given, wanted) = (given.to_vec(), answers(given)?);
     let node = wanted.has("node").then(|| wanted.get("node").to_owned());
@@ -124,7 +126,7 @@ pub fn plan_with_members(
         offers: members.offers(&survey, configuration),
         unchecked: survey.unavailable.clone(),
         check: check.filter(|it| Some(it.to_string()) != old_check),
-        ip: wanted.get("ip").parse().ok(),
+        ips: wanted.get("ip").parse().into_iter().chain(further.iter().map(|it| it.ip)).collect(),
         force: wanted.is_yes("force"),
         disable: group
             .iter()
@@ -154,7 +156,7 @@ pub fn plan_with_members(
     if let Some(existing) = existing {
         plan.include(configuration, existing, &survey, &members, has_check)?;
         plan.resume_takeover(configuration, &survey, &members);
-        return plan.update(configuration, existing, owner);
+        return plan.update(configuration, existing);
     }
     given.push(("unit".to_owned(), plan.unit.clone()));
     given.extend(plan.check.iter().map(|it| ("check".to_owned(), it.to_string())));
@@ -171,6 +173,9 @@ pub fn plan_with_members(
         }
         Some(it) => return Err(taken_address(configuration, it, &wanted)),
         None => {}
+    }
+    if let Some(client) = client.as_deref_mut() {
+        plan.add_addresses(client, configuration, further)?;
     }
     if !plan.address.is_empty() && !change::client_link::can_follow(configuration) {
         plan.address.retain(|it| !matches!(it, Change::AddNetworkRule { .. }));
@@ -217,6 +222,28 @@ pub(super) fn owner_of(configuration: &Configuration, address: &str) -> Option<x
 }
 
 impl Plan {
+    /// They follow the first address in the group. A run that was interrupted may have added them already.
+    fn add_addresses(
+        &mut self,
+        client: &mut Client,
+        configuration: &Configuration,
+        further: &[Address],
+    ) -> Result<(), Problem> {
+        for (number, address) in (2..).zip(further) {
+            let id = ids::address(&self.id, number);
+            if owner_of(configuration, &address.ip.to_string()).is_some_and(|it| configuration.id(it) == id) {
+                continue;
+            }
+            let prefix = address.check_free(client, configuration)?;
+            self.address.extend([
+                wizards::service_address(&id, address.ip, Some(prefix)),
+                Change::Group { id: ids::group(&self.id), members: vec![id.clone()], beside: None },
+                Change::AddNetworkRule { address: id, follows: change::client_link::Follows::Link },
+            ]);
+        }
+        Ok(())
+    }
+
     fn watch_gateway(
         &mut self,
         configuration: &Configuration,
@@ -225,7 +252,7 @@ impl Plan {
     ) -> Result<(), Problem> {
         let address = match exists {
             true => first_address(configuration, &self.id),
-            false => self.ip.map(|_| ids::address(&self.id, 1)),
+            false => self.ips.first().map(|_| ids::address(&self.id, 1)),
         };
         let missing = || {
             Problem::new(exit::USAGE, "a gateway can only be watched for a service with an address (--ip)")
@@ -303,18 +330,15 @@ impl Plan {
     }
 
     /// For a unit that is a resource already, only the check, the gateway and the boot sequence change.
-    fn update(
-        mut self,
-        configuration: &Configuration,
-        existing: xml::NodeId,
-        owner: Option<xml::NodeId>,
-    ) -> Result<Plan, Problem> {
+    fn update(mut self, configuration: &Configuration, existing: xml::NodeId) -> Result<Plan, Problem> {
         let (id, unit, agent) = (&self.id, &self.unit, configuration.agent(existing));
         let is_beside =
             |it| configuration.container(it).is_some_and(|it| Some(it) == configuration.container(existing));
-        if let Some(address) = self.ip.filter(|_| !owner.is_some_and(is_beside)) {
+        let is_missing = |ip: &&IpAddr| !owner_of(configuration, &ip.to_string()).is_some_and(is_beside);
+        if let Some(address) = self.ips.iter().find(is_missing) {
             return Err(refusal(format!(
-                "{unit} is the resource {id} already, without the address {address}: 'systole service address' changes it"
+                "{unit} is the resource {id} already, without the address {address}: 'systole service address {id} --add {address}' \
+                 adds it"
             )));
         }
         if let Some(check) = &self.check {
@@ -367,7 +391,7 @@ impl Plan {
             )));
         }
         let has_group = self.service.iter().any(|it| matches!(it, Change::Group { .. }));
-        self.check_new_ids(configuration, !self.address.is_empty() || self.ip.is_none() && has_group)
+        self.check_new_ids(configuration, if self.ips.is_empty() { has_group } else { !self.resumes_address })
     }
 
     fn check_new_ids(&self, configuration: &Configuration, has_new_group: bool) -> Result<(), Problem> {
@@ -435,7 +459,7 @@ impl Plan {
         match &self.check {
             Some(check) => {
                 let unit = self.absent_member.as_ref().unwrap_or(&self.unit);
-                service_guard::try_check(watch, unit, check, self.ip, self.force)
+                service_guard::try_check(watch, unit, check, &self.ips, self.force)
             }
             None if self.changes_configuration() => service_guard::too_old(watch).map(Vec::from_iter),
             None => Ok(Vec::new()),

@@ -8,14 +8,18 @@ mod hosts;
 mod members;
 pub mod remove;
 mod survey;
+mod switch;
+mod waits;
 
 use change::Configuration;
 use change::services::{Kind, Services};
 
 use crate::{Problem, exit};
 pub use add::{Plan, plan, plan_with_members};
-pub use address::Readdress;
+pub use address::{Address, AddressChanges, Readdress};
 pub use database::{check_address, databases, only_in};
+pub use switch::Switch;
+pub use waits::nodes_of;
 
 fn refusal(text: impl Into<String>) -> Problem {
     Problem::new(exit::ERROR, text)
@@ -50,6 +54,23 @@ fn added_with(configuration: &Configuration, id: &str, is_wanted: fn(Kind) -> bo
 /// The id of the first address resource of the service that `id` belongs to.
 pub fn first_address(configuration: &Configuration, id: &str) -> Option<String> {
     Some(Services::of(configuration).find(id)?.addresses().next()?.id.clone())
+}
+
+/// Sets meta attributes; an empty value removes one. A set that becomes empty goes too, unless something refers to it.
+fn set_meta(configuration: &mut Configuration, id: &str, values: Vec<change::Pair>) -> Result<(), Problem> {
+    change::apply(configuration, &change::Change::SetMeta { resource: id.to_owned(), values }, false)?;
+    let set = configuration.resource(id).and_then(|it| configuration.first_set(it, "meta_attributes"));
+    let is_unused = |set: &xml::NodeId| {
+        let own = configuration.id(*set);
+        let mut all = configuration.document.root_element().descendants();
+        !own.is_empty()
+            && configuration.children(*set).is_empty()
+            && !all.any(|it| ["id-ref", "reference"].iter().any(|name| it.attr(name) == Some(own)))
+    };
+    if let Some(set) = set.filter(is_unused) {
+        configuration.document.remove(set);
+    }
+    Ok(())
 }
 
 fn primitives(configuration: &Configuration) -> impl Iterator<Item = xml::NodeId> {

@@ -2,7 +2,7 @@
 
 use api::CheckAction;
 use change::{Configuration, Pair};
-use commands::service::Plan;
+use commands::service::{Address, Plan};
 use commands::steps::Mode;
 use commands::watch::Watch;
 use commands::{Problem, Session, exit};
@@ -13,15 +13,15 @@ use view::why::Readiness;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120 --check http://localhost/\n  systole service add postfix --dry-run\n  systole service add shop shop-worker srv-shop.mount    one group\n  systole service add shop --node node2    keep the copy on node2, and stop the others\n\nExits with 0 when the service is up, 1 if it was refused or did not start, and 124 after a timeout."
+    after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120 --check http://localhost/\n  systole service add unbound --ip 192.168.0.53 --ip 2001:db8::53\n  systole service add postfix --dry-run\n  systole service add shop shop-worker srv-shop.mount    one group\n  systole service add shop --node node2    keep the copy on node2, and stop the others\n\nExits with 0 when the service is up, 1 if it was refused or did not start, and 124 after a timeout."
 )]
 pub struct Add {
     /// The units, which must be installed on every node. The first that is not a mount gives the service its name; the check covers all of them
     #[arg(required = true, value_name = "UNIT")]
     units: Vec<String>,
-    /// A free address that moves with the service; the prefix length is optional
+    /// A free address that moves with the service, IPv4 or IPv6; the prefix length is optional. Can be repeated
     #[arg(long, value_name = "ADDRESS[/PREFIX]")]
-    ip: Option<String>,
+    ip: Vec<String>,
     /// An address to ping, such as the clients' router; the service prefers nodes that get an answer
     #[arg(long, value_name = "ADDRESS")]
     gateway: Option<String>,
@@ -60,12 +60,17 @@ impl Add {
     /// At a terminal, it offers the units that the given ones pull in.
     fn plan(&self, session: &mut Session, configuration: &Configuration) -> Result<Plan, Problem> {
         let mut others = Vec::from_iter(self.units.iter().filter(|it| *it != self.unit()).cloned());
+        // a script may pass an empty variable
+        let addresses = Address::parse_all(
+            self.ip.iter().map(|it| it.trim_end_matches('/')).filter(|it| !it.is_empty()),
+        )?;
         let mut plan = |others: &[String]| {
             commands::service::plan_with_members(
                 Some(session.client()?),
                 configuration,
-                &self.answers(),
+                &self.answers(addresses.first()),
                 others,
+                addresses.get(1..).unwrap_or_default(),
             )
         };
         let first = plan(&others)?;
@@ -79,16 +84,16 @@ impl Add {
         if others.len() == count { Ok(first) } else { plan(&others) }
     }
 
-    fn answers(&self) -> Vec<Pair> {
-        let ip = self.ip.as_deref().unwrap_or_default();
-        let (address, prefix) = ip.split_once('/').unwrap_or((ip, ""));
+    fn answers(&self, first: Option<&Address>) -> Vec<Pair> {
+        let address = first.map(|it| it.ip.to_string()).unwrap_or_default();
+        let prefix = first.and_then(|it| it.prefix).map(|it| it.to_string()).unwrap_or_default();
         let own = commands::service::default_id(self.unit());
         let (id, node) = (self.name.as_deref().unwrap_or(&own), self.node.as_deref().unwrap_or_default());
         let all = [
             ("id", id),
             ("unit", self.unit()),
-            ("ip", address),
-            ("cidr_netmask", prefix),
+            ("ip", &address),
+            ("cidr_netmask", &prefix),
             ("gateway", self.gateway.as_deref().unwrap_or_default()),
             ("node", node),
             ("check", self.check.as_deref().unwrap_or_default()),
@@ -182,7 +187,7 @@ fn forecast(
 }
 
 /// Waits for the service, and says where it runs and where it could.
-pub(super) fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
+fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
     let now = watch.idle()?;
     let configuration = &now.configuration;
     let top = configuration.resource(id).map(|it| configuration.container(it).unwrap_or(it));
@@ -195,7 +200,7 @@ pub(super) fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
         commands::health::live(watch.session).as_ref(),
     );
     if let Some(service) = health.services.iter().find(|it| it.id == id && it.state == State::Disabled) {
-        println!("{id} is disabled; 'systole resource enable {}' starts it.", service.top);
+        println!("{id} is disabled; 'systole service start {}' starts it.", health.name(&service.top));
         return Ok(());
     }
     let Some(service) = health.services.iter().find(|it| it.id == id && it.is_up()) else {

@@ -3,7 +3,7 @@
 use change::Configuration;
 use serde_json::{Value, json};
 
-use crate::changes::{CONFIGURATION, says};
+use crate::changes::{CONFIGURATION, run, says};
 use crate::host::Host;
 use crate::remedies::Saved;
 
@@ -135,4 +135,87 @@ fn a_removal_takes_what_belongs_to_the_service_alone() {
     let delete = change::Change::DeleteResources { resources: vec!["a".to_owned()] };
     change::apply(&mut configuration, &delete, false).unwrap();
     assert_eq!(removed(&configuration, "b"), "b a-address");
+}
+
+/// A live cluster with the group `site`, the resource `report` that depends on it, and an unrelated clone.
+fn live() -> Host {
+    let host = Host::start(CONFIGURATION);
+    let text = "primitive ip DUMMY; primitive web DUMMY meta target-role=Started; primitive extra DUMMY; \
+        group site ip web extra; primitive report DUMMY; order after-site Mandatory: site report; \
+        primitive helper DUMMY; clone helpers helper; property stonith-enabled=false";
+    let text = text.replace("DUMMY", "ocf:pacemaker:Dummy op monitor interval=10").replace("; ", "\n");
+    host.tools.write("text", &text);
+    let load = "systole crm configure load update text && pcs property set stop-all-resources=false && crm_resource --wait";
+    says(&run(&host, load), 0, "");
+    host
+}
+
+fn active(host: &Host) -> String {
+    let status: Value = serde_json::from_str(&run(host, "systole status --json").out).unwrap();
+    let running = status["services"].as_array().unwrap().iter().filter(|it| it["state"] == "up");
+    Vec::from_iter(running.map(|it| it["id"].as_str().unwrap())).join(" ")
+}
+
+fn starts(host: &Host, id: &str) -> String {
+    run(host, &format!("cibadmin -Q --xpath \"//lrm_rsc_op[@id='{id}_last_0']\"")).out
+}
+
+#[test]
+fn a_stop_and_a_start_act_on_the_whole_service_and_wait() {
+    let host = live();
+    let before = host.cib();
+    says(&run(&host, "systole service stop site --dry-run"), 0, "report");
+    says(&run(&host, "systole service restart site --dry-run=json"), 0, "\"interrupts\": true");
+    says(&run(&host, "systole service stop web"), 64, "web is only a part of the service site");
+    says(&run(&host, "systole service stop sit"), 105, "there is no service 'sit'");
+    assert_eq!(host.cib(), before);
+    says(&run(&host, "systole service stop site"), 0, "These services have stopped with it: report.");
+    assert_eq!(active(&host), "A helper");
+    says(&run(&host, "systole service stop site"), 0, "site is stopped");
+    says(
+        &run(&host, "pcs resource disable extra && systole service start site --dry-run"),
+        0,
+        "Nothing was done",
+    );
+    assert_eq!(active(&host), "A helper");
+    says(&run(&host, "systole service start site"), 0, "site is running on node1.");
+    assert_eq!(active(&host), "A extra helper ip report web");
+    says(&run(&host, "systole service stop helper && systole service list"), 0, "helpers is stopped");
+    says(
+        &run(&host, "pcs resource defaults update target-role=Stopped; systole service start helpers"),
+        0,
+        "on node1",
+    );
+    assert!(active(&host).contains("helper"));
+}
+
+#[test]
+fn a_restart_keeps_the_configuration_and_finishes_an_interrupted_one() {
+    let host = live();
+    says(&run(&host, "pcs resource disable extra --wait"), 0, "");
+    let configuration = || run(&host, "systole crm configure show").out;
+    let (before, first_start) = (configuration(), starts(&host, "ip"));
+    says(&run(&host, "systole service restart site"), 0, "site is running on node1.");
+    assert_ne!(starts(&host, "ip"), first_start);
+    says(&run(&host, "crm_resource --wait"), 0, "");
+    assert_eq!(configuration(), before);
+    assert!(active(&host).contains("ip") && !active(&host).contains("extra"));
+    says(
+        &run(&host, "systole service stop site && systole service restart site"),
+        0,
+        "site is running on node1.",
+    );
+}
+
+#[test]
+fn a_start_that_cannot_succeed_says_why_and_maintenance_is_refused() {
+    let host = live();
+    says(&run(&host, "systole service stop site && pcs resource ban site node1"), 0, "");
+    says(&run(&host, "systole service start site"), 1, "site is not running:");
+    says(&run(&host, "pcs resource clear site && crm_resource --wait && pcs resource unmanage web"), 0, "");
+    let before = host.cib();
+    for command in ["start", "stop", "restart"] {
+        says(&run(&host, &format!("systole service {command} site")), 1, "does not start or stop web now");
+    }
+    assert_eq!(host.cib(), before);
 }

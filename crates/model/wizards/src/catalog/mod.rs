@@ -9,7 +9,10 @@ mod service;
 mod storage;
 
 pub use replicated::{DatabaseParts, database_parts, only_on};
-pub use service::{SERVICE, UnitNeeds, gateway_id, gateway_parts, service_parts, service_settings};
+pub use service::{
+    SERVICE, SERVICE_SETTINGS, UnitNeeds, gateway_id, gateway_parts, service_address, service_parts,
+    service_settings,
+};
 
 use crate::Wizard;
 

@@ -6,7 +6,7 @@ use change::client_link::Follows;
 use change::constraints::Subject;
 use change::{Change, Location, Order};
 
-use crate::parts::{floating, pairs, primitive, with_promoted};
+use crate::parts::{floating_ip, pairs, primitive, with_promoted};
 
 pub struct DatabaseParts<'a> {
     pub id: &'a str,
@@ -49,10 +49,7 @@ pub fn database_parts(parts: &DatabaseParts<'_>) -> Vec<Change> {
         ("fast-detection", "true"),
         ("failure-timeout", "10min"),
     ];
-    let prefix = parts.prefix.map(|it| it.to_string()).unwrap_or_default();
-    let floating = floating(&address).with("ip", &parts.address.to_string()).with("cidr_netmask", &prefix);
-    // otherwise Linux takes the newest IPv6 address as the source, which the members' pg_hba.conf rejects
-    let floating = if parts.address.is_ipv6() { floating.with("preferred_lft", "0") } else { floating };
+    let floating = floating_ip(&address, parts.address, parts.prefix);
     let mut changes = vec![
         server.change(),
         Change::Clone { resource: id.to_owned(), id: Some(clone.clone()), meta: pairs(&meta) },

@@ -1,14 +1,16 @@
 //! A systemd unit with the recommended settings, for `systole service add` and the console.
 
+use std::net::IpAddr;
+
 use change::Change;
 use change::client_link::{Follows, GATEWAY_PREFIX};
 use change::unit_settings::{CHECK, CHECK_INTERVAL, GUARD, JOB_WAIT};
 
-use crate::parts::{ID, IP, NETMASK, address, optional, pairs, primitive, required};
+use crate::parts::{ID, IP, NETMASK, NO_SOURCE, address, floating_ip, optional, pairs, primitive, required};
 use crate::{Answers, Category, Kind, Wizard};
 
 /// A crash is noticed at once, and the third one in ten minutes moves the service. It does not move back by itself.
-const SETTINGS: [(&str, &str); 4] = [
+pub const SERVICE_SETTINGS: [(&str, &str); 4] = [
     ("fast-detection", "true"),
     ("resource-stickiness", "100"),
     ("migration-threshold", "3"),
@@ -75,7 +77,7 @@ pub struct UnitNeeds {
 
 /// Gives a service or its group the recommended settings.
 pub fn service_settings(resource: &str) -> Change {
-    Change::SetMeta { resource: resource.to_owned(), values: pairs(&SETTINGS) }
+    Change::SetMeta { resource: resource.to_owned(), values: pairs(&SERVICE_SETTINGS) }
 }
 
 /// The changes for the address and its group, and those for the units. The first can be made without the second.
@@ -110,12 +112,20 @@ pub fn service_parts(answers: &Answers, needs: &UnitNeeds) -> (Vec<Change>, Vec<
     }
     let first = format!("{id}-address");
     let rule = Change::AddNetworkRule { address: first.clone(), follows: Follows::Link };
-    (vec![address(&first, answers).change(), join(&first), service_settings(&group), rule], units)
+    let address = address(&first, answers);
+    let address =
+        if answers.get("ip").contains(':') { address.with(NO_SOURCE.0, NO_SOURCE.1) } else { address };
+    (vec![address.change(), join(&first), service_settings(&group), rule], units)
+}
+
+/// The resource of a further address of a service.
+pub fn service_address(id: &str, ip: IpAddr, prefix: Option<u8>) -> Change {
+    floating_ip(id, ip, prefix).change()
 }
 
 /// The id of the ping resource for an address resource.
 pub fn gateway_id(address: &str) -> String {
-    format!("{}-gateway", address.strip_suffix("-address").unwrap_or(address))
+    format!("{}-gateway", change::services::ids::name_of_address(address).unwrap_or(address))
 }
 
 /// The changes for a ping clone, and the rule that makes the address resource follow it.

@@ -71,7 +71,8 @@ impl Plan {
     }
 
     fn start_address<'a>(&'a self, node: &'a str, client_name: &'a str) -> Step<'a> {
-        let text = format!("the address is started on {node}, where {} runs", self.unit);
+        let subject = if self.ips.len() > 1 { "the addresses are" } else { "the address is" };
+        let text = format!("{subject} started on {node}, where {} runs", self.unit);
         let step = Step::new(text, move |watch| {
             watch.session.edit(client_name, |it| self.apply(it, self.address.iter()))?;
             self.await_address(watch, node)
@@ -84,10 +85,11 @@ impl Plan {
     }
 
     fn await_address(&self, watch: &mut Watch<'_>, node: &str) -> Result<(), Problem> {
-        let id = ids::address(&self.id, 1);
+        let all = Vec::from_iter((1..=self.ips.len()).map(|number| ids::address(&self.id, number)));
         let now = watch.idle()?;
-        let address = now.survey.services.iter().map(|it| &it.service).find(|it| it.id == id);
-        match address.filter(|it| it.hosts != [node]) {
+        let mut addresses =
+            now.survey.services.iter().map(|it| &it.service).filter(|it| all.contains(&it.id));
+        match addresses.find(|it| it.hosts != [node]) {
             None => Ok(()),
             Some(it) => Err(refusal(format!(
                 "the address did not start on {node}, where {} runs ({}): 'systole events' shows why",
