@@ -47,6 +47,9 @@ ansible-core python3-apt
 /// Programs whose reports are compared on both managers.
 const MONITORING: &str = "pcp sosreport prometheus-hacluster-exporter\n";
 
+/// The applications of the site test that need no database.
+const SITES: &str = "haproxy openssl\nbind9 bind9-host\n";
+
 /// For the tests of Debian's services.
 const SERVICES: &str = "--reinstall apache2 nginx haproxy postgresql mariadb-server redis-server postfix bind9 bind9-host samba \
     memcached rpcbind webfs ssl-cert systemd-sysv\n\
@@ -99,7 +102,7 @@ pub(crate) fn lock(tree: &Path) -> io::Result<fs::File> {
 
 fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
     let wanted = match kind {
-        Kind::Fresh => format!("{STORE}{NEIGHBOURS}\n"),
+        Kind::Fresh => format!("{STORE}{NEIGHBOURS}\n{SITES}"),
         Kind::Debian13 => format!("{STORE}{NEIGHBOURS}\niptables\npostgresql\n"),
         Kind::Pacemaker => format!("{STORE}{NEIGHBOURS}\n{CLIENTS}{MONITORING}"),
         Kind::PacemakerOf(suite) => {
@@ -107,7 +110,7 @@ fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
             format!("--reinstall pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs\n{more}")
         }
         // the rest was copied with the fresh tree
-        Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\npgbackrest\n".to_owned(),
+        Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\npgbackrest\nnginx php-fpm php-pgsql mediawiki\n".to_owned(),
         Kind::Database(_) => "resource-agents-paf iptables\n".to_owned(),
         Kind::Services => SERVICES.to_owned(),
     };

@@ -40,6 +40,9 @@ const SLOW_BUILDS: [&str; 5] = [
 /// The tests on VMs that a release must pass, because only they can show these lost writes.
 const LOST_WRITES: [&str; 1] = ["vms::drbd-fencing"];
 
+/// The site test, except its row in CI.
+const SITES: &str = "acceptance::site-";
+
 /// A check that is neither a search nor a system test.
 pub struct Part<'a> {
     name: String,
@@ -56,7 +59,7 @@ pub fn scope_of(check: &str) -> Scope {
     match check {
         _ if searches::ALL.contains(&check) => Scope::Search,
         _ if check.starts_with(LONG_RANDOM) || SLOW_BUILDS.contains(&check) => Scope::SoakTest,
-        _ if LOST_WRITES.contains(&check) => Scope::SoakTest,
+        _ if LOST_WRITES.contains(&check) || check.starts_with(SITES) => Scope::SoakTest,
         system::ENGINES => Scope::Code,
         _ => Scope::SystemTest,
     }

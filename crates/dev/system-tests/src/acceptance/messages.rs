@@ -51,8 +51,8 @@ struct Call {
 }
 
 impl Inbox {
-    /// Starts the servers, and adds them as receivers.
-    pub fn open(cluster: &Cluster, nodes: &[String]) -> io::Result<Inbox> {
+    /// Starts the servers, and adds them as receivers. It waits until `service` is watched.
+    pub fn open(cluster: &Cluster, nodes: &[String], service: &str) -> io::Result<Inbox> {
         let lan = cluster.hosts_as::<Containers>()?.lan();
         let server = cluster
             .shell(
@@ -66,7 +66,7 @@ impl Inbox {
             .try_for_each(|it| cluster.run(it, "install_agent sendmail /usr/sbin/sendmail").map(drop))?;
         cluster.run(&nodes[0], "systole notify add ops@example.com; systole notify add http://192.168.0.1:8025/hook; await systole notify test")?;
         // the watcher begins a few seconds after the first receiver is added, and cannot report what happened before that
-        cluster.run(&nodes[0], &format!("await grep -q {SERVER} {LEDGER}"))?;
+        cluster.run(&nodes[0], &format!("await grep -q {service} {LEDGER}"))?;
         Ok(inbox)
     }
 
@@ -101,6 +101,28 @@ impl Inbox {
             later.retain(|it| it["id"] != old["id"]);
         }
         later.into_iter().map(call).collect()
+    }
+
+    /// The texts of the webhook calls since this time, each on one line.
+    pub fn texts(&self, since: u64, truth: &Truth) -> Vec<String> {
+        self.calls(since, truth).iter().map(|it| it.text.replace('\n', " ")).collect()
+    }
+
+    /// Waits until the last message since `since` is the end of an incident, and each has come as mail too. Returns what is missing.
+    pub fn await_end(&self, driver: &mut Driver<'_>, since: u64) -> io::Result<Option<String>> {
+        let truth = driver.observer.truth().clone();
+        let missing = || {
+            let calls = self.calls(since, &truth);
+            match calls.last() {
+                Some(last) if !matches!(&*last.event, "resolved" | "restarted") => {
+                    Some(format!("no message reports the end of: {}", last.text))
+                }
+                _ => without_mail(&calls, &self.lines("mail", since))
+                    .map(|it| format!("no mail says: {}", it.text)),
+            }
+        };
+        driver.wait(PATIENCE, |_| missing().is_none())?;
+        Ok(missing())
     }
 
     /// Call it after the repair. It waits for the end of the row's incident.

@@ -1,9 +1,10 @@
 //! An administrator's acceptance test: the faults of `acceptance/table` on the clusters of Getting started, under the random test's
-//! observer and grader. `docs/internals/acceptance-test.md` describes it.
+//! observer and grader, and the jobs of `acceptance/site/table` on real applications. `docs/internals/acceptance-test.md` describes it.
 
 mod messages;
 mod outcomes;
 mod play;
+mod site;
 mod table;
 
 use std::fs::{self, File};
@@ -19,6 +20,7 @@ use test_support::trees::Kind;
 use test_support::{program, workspace_root};
 
 use self::outcomes::{ADDRESS, SERVER};
+use self::site::Site;
 pub use self::table::Group;
 use self::table::Row;
 use crate::cluster::{self, Backend, Cluster, SYSTOLE, Setup};
@@ -36,9 +38,9 @@ const CHOSEN_ROWS: &str = "ROWS";
 /// From a request to the power switch until the host is off. Within this time, two hosts can fence each other, as with real BMCs.
 const SWITCH_LATENCY: Duration = Duration::from_secs(1);
 
-/// The tests of the table.
+/// The tests of both tables.
 pub fn groups() -> io::Result<Vec<Group>> {
-    read("table", table::parse)
+    Ok([read("table", table::parse)?, read("site/table", table::parse)?].concat())
 }
 
 fn read<T>(name: &str, parse: fn(&str) -> Result<T, String>) -> io::Result<T> {
@@ -54,12 +56,19 @@ impl Group {
         fs::create_dir_all(&folder)?;
         let cluster = self.boot(binary)?;
         let hosts = cluster.hosts_as::<Containers>()?;
-        let observer = Observer::of(setup::names(self.layout.nodes), services());
+        let site = self.layout.site;
+        let observer =
+            Observer::of(setup::names(self.layout.nodes), site.map_or_else(services, Site::services));
         let mut driver = Driver::new(&cluster, &observer, File::create(folder.join("driver.log"))?);
         let mut files = Files::new(&folder)?;
         let outcome = thread::scope(|scope| {
-            scope.spawn(|| observer.watch(hosts, census));
-            let outcome = self.play_rows(&rows, &mut driver, &mut files, &folder, binary);
+            scope.spawn(|| {
+                observer.watch(hosts, |it| site.map_or_else(|| census(it), |site| site.census(it)))
+            });
+            let outcome = match site {
+                Some(site) => self.play_site(site, &rows, &mut driver),
+                None => self.play_rows(&rows, &mut driver, &mut files, &folder, binary),
+            };
             observer.close();
             outcome
         });
@@ -89,7 +98,8 @@ impl Group {
     }
 
     fn boot(&self, binary: &Path) -> io::Result<Cluster> {
-        let (backend, count) = (Backend::Containers(Kind::Fresh), self.layout.hosts);
+        let backend = Backend::Containers(self.layout.site.map_or(Kind::Fresh, |it| it.image));
+        let count = self.layout.hosts;
         let cluster = Cluster::boot(Setup { backend, count, binary, peer: SYSTOLE, with_rpm: false })?;
         cluster.hosts_as::<Containers>()?.add_client_network()?;
         let player = Player::new(&cluster);
@@ -116,7 +126,7 @@ impl Group {
         let known = read("known-faults.list", KnownFaults::parse)?;
         let (mut record, mut total) = (Record::new(&self.name, Manager::Systole), Grades::default());
         let mut differences = Vec::new();
-        let inbox = messages::Inbox::open(driver.cluster, &driver.nodes)?;
+        let inbox = messages::Inbox::open(driver.cluster, &driver.nodes, SERVER)?;
         for (index, row) in rows.iter().enumerate() {
             println!("row {}", row.name);
             let (played, mut grades) = play::play(driver, row, folder)?;
@@ -127,6 +137,22 @@ impl Group {
             record.save(folder)?;
             record.read_files(folder, binary, folder)?;
             grades.add(record.grade_step(index));
+            let case = format!("{} {}", self.name, row.name);
+            print_findings(&case, &grades, &known);
+            differences.extend(known.differences(&case, &grades.findings));
+            total.add(grades);
+        }
+        println!("{}", total.table());
+        Ok(differences)
+    }
+
+    fn play_site(&self, site: &Site, rows: &[Row], driver: &mut Driver<'_>) -> io::Result<Vec<String>> {
+        let known = read("known-faults.list", KnownFaults::parse)?;
+        let inbox = messages::Inbox::open(driver.cluster, &driver.nodes, site.name)?;
+        let (mut differences, mut total) = (Vec::new(), Grades::default());
+        for row in rows {
+            println!("row {}", row.name);
+            let grades = site::play(driver, &inbox, self.layout.name, site, row)?;
             let case = format!("{} {}", self.name, row.name);
             print_findings(&case, &grades, &known);
             differences.extend(known.differences(&case, &grades.findings));
@@ -172,7 +198,8 @@ mod tests {
     fn each_cluster_and_ci_play_the_cable_and_the_split() {
         let groups = groups().unwrap();
         let both = Vec::from_iter(groups.iter().filter(|it| plays(it, "unplug") && plays(it, "split")));
-        assert!(LAYOUTS.iter().all(|layout| both.iter().any(|it| it.layout == *layout)));
+        let mut layouts = LAYOUTS.iter().filter(|it| it.site.is_none());
+        assert!(layouts.all(|layout| both.iter().any(|it| it.layout == *layout)));
         assert!(both.iter().any(|it| it.is_in_ci));
     }
 
@@ -184,6 +211,19 @@ mod tests {
             for prefix in ["", "undo_"] {
                 let function = format!("\n{prefix}{}() ", action.name.replace('-', "_"));
                 assert!(functions.contains(&function), "{function}");
+            }
+        }
+    }
+
+    #[test]
+    fn each_job_of_a_site_is_a_function() {
+        let text = |name: &str| read(&format!("{name}.sh"), |it| Ok(it.to_owned())).unwrap();
+        for group in groups().unwrap().iter().filter(|it| it.layout.site.is_some()) {
+            let functions = text("site/common") + &text(group.layout.name);
+            for event in group.rows.iter().flat_map(|it| &it.phases).flat_map(|it| &it.events) {
+                let is_defined =
+                    matches!(event, Event::Job(name, _) if functions.contains(&format!("\n{name}() ")));
+                assert!(is_defined, "{}: {event:?}", group.name);
             }
         }
     }

@@ -65,6 +65,9 @@ impl Evidence<'_> {
                 let fault = self.roles.nodes(*role).iter().find_map(|node| self.lacks_cause(node, terms));
                 return (Check::UnnamedCause, fault);
             }
+            Outcome::Word(_) | Outcome::Silent | Outcome::Reported(_) => {
+                Some("only a site has this outcome".to_owned())
+            }
         };
         (Check::WrongOutcome, fault)
     }

@@ -123,6 +123,7 @@ impl Player<'_, '_> {
         match *event {
             Event::Wait(time) => self.driver.wait(time, |_| false).map(drop),
             Event::Undo => self.undo(),
+            Event::Job(..) => Err(io::Error::other("only a site has jobs")),
             Event::Off(role) => {
                 self.roles.nodes(role).iter().try_for_each(|it| self.driver.strike(it, &Deed::Off))
             }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use grader::Kind;
 
+use super::site::{self, Site};
 use crate::random_test::script::duration;
 
 /// The rows that one cluster plays.
@@ -23,12 +24,17 @@ pub struct Layout {
     pub name: &'static str,
     pub nodes: usize,
     pub hosts: usize,
+    /// Its rows are an administrator's jobs on these applications, instead of faults. The last host is the client.
+    pub site: Option<&'static Site>,
 }
 
-pub const LAYOUTS: [Layout; 3] = [
-    Layout { name: "two", nodes: 2, hosts: 2 },
-    Layout { name: "device", nodes: 2, hosts: 3 },
-    Layout { name: "three", nodes: 3, hosts: 3 },
+pub const LAYOUTS: [Layout; 6] = [
+    Layout { name: "two", nodes: 2, hosts: 2, site: None },
+    Layout { name: "device", nodes: 2, hosts: 3, site: None },
+    Layout { name: "three", nodes: 3, hosts: 3, site: None },
+    Layout { name: "site/proxy", nodes: 2, hosts: 3, site: Some(&site::PROXY) },
+    Layout { name: "site/dns", nodes: 2, hosts: 3, site: Some(&site::DNS) },
+    Layout { name: "site/wiki", nodes: 2, hosts: 3, site: Some(&site::WIKI) },
 ];
 
 /// The cluster is repaired after its last phase.
@@ -53,6 +59,8 @@ pub enum Event {
     /// A power loss.
     Off(Role),
     Act(Action, Role),
+    /// The function with this name in a site's scripts.
+    Job(String, Role),
 }
 
 /// The function of `acceptance/actions.sh` with this name, and `undo_NAME`. A `-` becomes `_`.
@@ -122,6 +130,22 @@ pub enum Outcome {
     Fenced,
     /// On each of these nodes, one finding of `status` has all terms.
     Says(Role, Vec<Term>),
+    /// A site's status is held to its word.
+    Word(Remedy),
+    /// A site's jobs cause no notification.
+    Silent,
+    /// A site's jobs cause a notification with this text.
+    Reported(String),
+}
+
+/// What it may take until the status says that a site can fail over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Remedy {
+    Nothing,
+    /// The commands that the status prints.
+    Commands,
+    /// The status says what to correct, so the row's jobs are undone before the commands.
+    ByHand,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -150,6 +174,8 @@ fn add(groups: &mut Vec<Group>, line: &str) -> Result<(), String> {
     let [name, events, outcomes] = Vec::from_iter(line.split('|').map(str::trim))[..] else {
         return Err("expected 'test NAME CLUSTER' or 'ROW | EVENTS | OUTCOMES'".to_owned());
     };
+    let group = groups.last_mut().ok_or("a line 'test NAME CLUSTER' must come first")?;
+    let is_site = group.layout.site.is_some();
     let mut phase =
         Phase { text: format!("{events} | {outcomes}"), events: Vec::new(), outcomes: Vec::new() };
     for text in events.split(';') {
@@ -158,16 +184,22 @@ fn add(groups: &mut Vec<Group>, line: &str) -> Result<(), String> {
                 let count = count.parse().map_err(|_| format!("{count} is not a number"))?;
                 phase.events = vec![phase.events; count].concat();
             }
+            [name, hosts] if is_site => {
+                let role = role(hosts).ok_or(format!("'{hosts}' names no hosts"))?;
+                phase.events.push(Event::Job(name.replace('-', "_"), role));
+            }
+            _ if is_site => return Err(format!("'{}' is not 'JOB HOSTS'", text.trim())),
             ref other => phase.events.push(event(other).ok_or(format!("'{}' is not an event", text.trim()))?),
         }
     }
     for text in outcomes.split(';').map(str::trim) {
-        phase.outcomes.extend(outcome(text).ok_or(format!("'{text}' is not an outcome"))?);
+        let parsed = if is_site { site_outcome(text).map(|it| vec![it]) } else { outcome(text) };
+        phase.outcomes.extend(parsed.ok_or(format!("'{text}' is not an outcome"))?);
     }
-    if !phase.outcomes.iter().any(|it| matches!(it, Outcome::Served | Outcome::Says(..))) {
+    if !phase.outcomes.iter().any(|it| matches!(it, Outcome::Served | Outcome::Says(..) | Outcome::Word(_))) {
         return Err("the client must be served, or a status must name the cause".to_owned());
     }
-    let rows = &mut groups.last_mut().ok_or("a line 'test NAME CLUSTER' must come first")?.rows;
+    let rows = &mut group.rows;
     if !name.is_empty() {
         rows.push(Row { name: name.to_owned(), phases: Vec::new() });
     }
@@ -197,6 +229,16 @@ fn role(word: &str) -> Option<Role> {
         "standbys" => Role::Standbys,
         "all" => Role::All,
         _ => return None,
+    })
+}
+
+fn site_outcome(text: &str) -> Option<Outcome> {
+    Some(match text {
+        "ready" => Outcome::Word(Remedy::Nothing),
+        "remedy" => Outcome::Word(Remedy::Commands),
+        "remedy by hand" => Outcome::Word(Remedy::ByHand),
+        "silent" => Outcome::Silent,
+        _ => Outcome::Reported(text.strip_prefix("reports ")?.to_owned()),
     })
 }
 
@@ -242,6 +284,7 @@ mod tests {
             "r | unplug active | fine",
             "r | unplug active | runs",
             " | unplug active | served",
+            "r | unplug active | ready",
         ] {
             assert!(parse(&format!("test t two\n{line}")).unwrap_err().starts_with("line 2: "), "{line}");
         }

@@ -1,5 +1,5 @@
-//! A second network for clients. Machine `nodeK` is 10.20.0.1K on its `eth1`, and has the port `pK` of the bridge `br0`. The
-//! bridge is 10.20.0.1, and stands for the gateway and the clients behind it.
+//! A second network for clients. Machine `nodeK` is 10.20.0.1K and fd00:20::1K on its `eth1`, and has the port `pK` of the
+//! bridge `br0`. The bridge is 10.20.0.1, and stands for the gateway and the clients behind it.
 
 use std::io;
 use std::path::Path;
@@ -42,7 +42,9 @@ impl Containers {
             return Ok(());
         }
         let (own, address) = (self.network(name), format!("10.20.0.1{}/24", number(name)));
-        run("ip", &["-n", &own, "addr", "flush", "dev", "eth1"])?;
+        run("ip", &["-n", &own, "addr", "flush", "dev", "eth1", "scope", "global"])?;
+        let ipv6 = format!("fd00:20::1{}/64", number(name));
+        run("ip", &["-n", &own, "addr", "add", &ipv6, "dev", "eth1", "nodad"])?;
         run("ip", &["-n", &own, "addr", "add", &address, "dev", "eth1"])
     }
 }

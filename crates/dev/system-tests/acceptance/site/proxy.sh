@@ -1,0 +1,40 @@
+# shellcheck shell=bash disable=SC2034
+# haproxy answers by itself, with its edition: on one address without TLS, and on another with it.
+SERVICE=haproxy UNIT=haproxy PACKAGES=haproxy CONFIG=/etc/haproxy/haproxy.cfg
+
+write_configuration() {
+    renew
+    expect edition 1
+    cat >>$CONFIG <<END
+frontend site
+    bind 10.20.0.120:80
+    bind 10.20.0.121:443 ssl crt /etc/ssl/private/site.pem
+    http-request return status 200 content-type text/plain string 1
+END
+}
+
+is_served() {
+    got edition "$(curl -sS -m 2 http://10.20.0.120/)" &&
+        got edition "$(curl -sS -m 2 --cacert "$SHARED/expected-certificate" https://10.20.0.121/)"
+}
+
+edit() { sed -i -E "s/(plain string) .*/\1 $(next_edition "$(grep -oP 'plain string \K.*' $CONFIG)")/" $CONFIG; }
+
+renew() {
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=site -addext subjectAltName=IP:10.20.0.121 \
+        -keyout /root/key.pem -out "$SHARED/expected-certificate"
+    cat "$SHARED/expected-certificate" /root/key.pem | install -m 600 /dev/stdin /etc/ssl/private/site.pem
+}
+
+typo() { keep $CONFIG; sed -i s/http-request/http-requets/ $CONFIG; }
+
+# haproxy's own test accepts both, and its reload does not say whether it has worked.
+wrong_bind() { keep $CONFIG; echo '    bind 10.20.0.210:8080' >>$CONFIG; }
+undo_wrong_bind() { restore $CONFIG; }
+bind_active_address() { keep $CONFIG; echo "    bind $(address "$(crm_resource -Q --locate -r haproxy)"):8404" >>$CONFIG; }
+undo_bind_active_address() { restore $CONFIG; }
+
+pcs_delete_address() { pcs resource delete https-address; }
+undo_pcs_delete_address() {
+    pcs resource create https-address ocf:heartbeat:IPaddr2 ip=10.20.0.121 cidr_netmask=24 --group haproxy-group --before haproxy
+}
