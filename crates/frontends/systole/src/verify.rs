@@ -25,7 +25,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 pub struct Arguments {
     /// Primitives, groups, clones or bundles; with --alerts, alerts. Default: all
     names: Vec<String>,
-    /// Call no agent, and run no configuration test
+    /// Run only the periodic checks: they call no agent, and run only the built-in tests of changed files
     #[arg(long, group = "action")]
     passive: bool,
     /// Forget failed starts, failed migrations and second copies

@@ -95,6 +95,8 @@ kinds! {
     Library = "library",
     /// A Corosync link is down. The subject is `LINK:PEER`.
     Link = "link",
+    /// A configuration file listens on an address that the host will not have.
+    ListenAddress = "listen-address",
     /// A unit keeps data on a local disk.
     LocalData = "local-data",
     /// A mount point is missing or not empty.

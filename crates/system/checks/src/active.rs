@@ -215,8 +215,9 @@ fn judge(id: &str, test: &Test, call: &Call, ended: &Ended) -> Option<HostIssue>
 /// The first lines of its output, with warnings only if it has nothing else.
 fn errors(ended: &Ended) -> String {
     let text = String::from_utf8_lossy(if ended.stderr.is_empty() { &ended.stdout } else { &ended.stderr });
-    // Caddy and Squid report their progress before the error
-    const MINOR: [&str; 5] = ["warn", "notice", r#""level":"info""#, "| startup:", "| processing"];
+    // BIND, Caddy and Squid report their progress before the error
+    const MINOR: [&str; 6] =
+        ["warn", "notice", r#""level":"info""#, "| startup:", "| processing", ": loaded serial "];
     let is_minor = |line: &&str| MINOR.iter().any(|it| line.to_lowercase().contains(it));
     let (minor, major): (Vec<_>, Vec<_>) =
         text.lines().map(str::trim).filter(|it| !it.is_empty()).partition(is_minor);

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::ffi::{CString, OsString};
 use std::fs::{self, Metadata};
 use std::io::ErrorKind;
+use std::net::IpAddr;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -33,6 +34,8 @@ pub(crate) struct Host {
     storage: BTreeSet<PathBuf>,
     provided: BTreeSet<String>,
     network: Option<Network>,
+    /// Those that a parameter of a resource has.
+    cluster_addresses: BTreeSet<IpAddr>,
     pub filter: Filter,
     /// The names of this node and of all nodes, without their domains.
     pub node: String,
@@ -75,11 +78,20 @@ impl Host {
             units: wanted.units.clone(),
             storage: wanted.storage.clone(),
             provided: wanted.provided.clone(),
+            cluster_addresses: wanted.addresses.clone(),
             filter: Filter::new(&node, &nodes, &Vec::from_iter(addresses), Record::of_host()),
             node,
             nodes,
             network,
         }
+    }
+
+    /// Whether it is certain that neither this host has the address, nor a resource brings it.
+    pub fn lacks_address(&self, address: IpAddr) -> bool {
+        let is_own = |network: &Network| network.addresses.iter().any(|(own, _)| *own == address);
+        !(self.network.as_ref().is_none_or(is_own)
+            || self.cluster_addresses.contains(&address)
+            || self.provided.contains("interfaces"))
     }
 
     pub fn check(&self, need: &Need) -> Found {

@@ -102,6 +102,7 @@ pub struct Checked {
     pub fingerprint: String,
     /// The search for its files has timed out, so another fingerprint does not show a change.
     pub is_partial: bool,
+    pub has_built_in_test: bool,
     pub call: Option<Call>,
 }
 
@@ -230,6 +231,9 @@ pub async fn run(input: Input) -> Result<Output, String> {
         let fingerprint = format!("{FINGERPRINT_VERSION}{}", hex::encode(config::digest(state.as_bytes())));
         found.issues.extend(risks);
         found.items.extend(owners);
+        let is_known = |issue: &HostIssue| found.issues.iter().any(|it| it.key() == issue.key());
+        let in_files = Vec::from_iter(files.issues.into_iter().filter(|it| !is_known(it)));
+        found.issues.extend(in_files);
         found.issues.extend(files.gap.map(|(text, fix)| note(IssueKind::Search, "files", text, fix)));
         if listeners.is_none() && it.unit.is_some() {
             let text = "the list of listening ports has timed out, so its ports were not compared".to_owned();
@@ -249,6 +253,7 @@ pub async fn run(input: Input) -> Result<Output, String> {
             files: signed(files.items),
             fingerprint,
             is_partial: files.has_timed_out,
+            has_built_in_test: it.tests.iter().any(|it| it.is_built_in),
             call: it.call.map(|call| Call {
                 has_config: files.has_config,
                 programs: found.programs,

@@ -103,6 +103,8 @@ pub(crate) struct Wanted {
     /// `devices` and `interfaces`, if resources create any.
     pub provided: BTreeSet<String>,
     pub floating: BTreeSet<String>,
+    /// Each address that is a parameter of a resource. Agents that the table does not know may create one.
+    pub addresses: BTreeSet<std::net::IpAddr>,
     pub nodes: Vec<String>,
     /// The origins of the administrator's rows that apply to a resource.
     pub used_rows: BTreeSet<String>,
@@ -120,6 +122,11 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
     for (index, subject) in all.iter().enumerate() {
         let (id, agent) = (subject.instances[0], subjects::agent_name(&model, subject.checked));
         let mut values = parameters(&mut model, subject.checked, node);
+        if !model.resources[subject.checked].is_fence_device {
+            let addresses =
+                values.values().filter_map(|it| it.split('/').next()?.parse::<std::net::IpAddr>().ok());
+            wanted.addresses.extend(addresses);
+        }
         let kind = model.resources[subject.checked]
             .agent()
             .map(|it| it.kind.trim_end_matches(".service").to_owned());
@@ -255,10 +262,11 @@ fn seeds(model: &Model<'_>, id: ResourceId) -> Seeds {
 }
 
 /// The table's parameters for a type such as `postgresql@15-main`.
-fn name_parts(kind: &str) -> [(String, String); 4] {
+fn name_parts(kind: &str) -> [(String, String); 5] {
     let instance = kind.split_once('@').map_or("", |it| it.1);
     let (version, name) = instance.split_once('-').unwrap_or_default();
-    [("@type", kind), ("@instance", instance), ("@version", version), ("@name", name)]
+    let number = kind.trim_matches(|it: char| !it.is_ascii_digit());
+    [("@type", kind), ("@instance", instance), ("@version", version), ("@name", name), ("@number", number)]
         .map(|(name, value)| (name.to_owned(), value.to_owned()))
 }
 

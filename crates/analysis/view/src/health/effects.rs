@@ -115,6 +115,8 @@ fn row(kind: IssueKind) -> Effects {
         | Kind::Validation
         | Kind::Writable => USUAL,
         Kind::Config | Kind::Unit => Effects { drain: OnDrain::Difference, ..USUAL },
+        // the service may not read that file
+        Kind::ListenAddress => Effects { drain: OnDrain::Warns, ..USUAL },
         Kind::Test => Effects { drain: OnDrain::AlsoOnActiveNode, ..USUAL },
         Kind::Carrier | Kind::Gateway => {
             Effects { notify: OnNotify::NodeFault, ..finding(55, "clients may not reach it there") }

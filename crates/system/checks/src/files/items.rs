@@ -30,6 +30,8 @@ pub(crate) struct Report {
     /// Of the directories and their owners.
     pub directories: String,
     pub untested: BTreeSet<String>,
+    /// What the content of the files shows.
+    pub issues: BTreeSet<api::HostIssue>,
     /// Why none of its files are compared, and what to do.
     pub gap: Option<(String, &'static str)>,
     pub has_timed_out: bool,
@@ -44,6 +46,10 @@ pub(crate) fn report(host: &Host, seeds: &Seeds) -> Report {
     let files = search::run(host, seeds, unit.as_ref());
     let user = unit.as_ref().map(|it| it.get("User")).filter(|it| !it.is_empty());
     let mut report = of_files(host, &files, user, &seeds.data);
+    report.issues.clone_from(&files.issues);
+    let name = seeds.unit.as_deref().unwrap_or_default().trim_end_matches(".service");
+    let uploads = files.uploads.iter().map(|it| view::health::hosts::local_data(name, &it.to_string_lossy()));
+    report.issues.extend(uploads.filter(|_| unit.is_some()));
     let own_root = unit.as_ref().and_then(search::own_root).and_then(|it| report.untested.take(&it));
     report.gap =
         own_root.map(|text| (text, "keep that directory equal on all hosts, and accept this finding"));

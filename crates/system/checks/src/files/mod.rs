@@ -3,9 +3,11 @@
 //! The search begins with the directories of the unit's package, the unit's files and the paths that a user has added, and
 //! follows the paths that configuration files name. It only reads, has limits, and stays off shared and moving storage.
 
+mod document_root;
 mod identity;
 pub(crate) mod items;
 pub(crate) mod lines;
+mod listen;
 pub mod merge;
 mod names;
 mod new_units;
@@ -71,6 +73,10 @@ pub struct Files {
     pub data_elsewhere: BTreeSet<PathBuf>,
     /// The files that the running service writes.
     pub written: BTreeSet<PathBuf>,
+    /// The directories on a local disk in which a web application keeps what its users upload.
+    pub uploads: BTreeSet<PathBuf>,
+    /// What the content of the files shows.
+    pub issues: BTreeSet<api::HostIssue>,
     /// What was left out, a sentence each.
     pub untested: BTreeSet<String>,
     /// The paths that would be copied if they could be read whole, each with the reason as the end of a sentence about it.

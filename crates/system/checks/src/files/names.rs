@@ -14,6 +14,16 @@ pub(super) fn is_worth_reading(path: &Path, text: &str) -> bool {
         && !path.parent().is_some_and(|it| policy::name(it).ends_with("-available"))
 }
 
+/// The lines without comments. nginx's blocks can have several statements on one line.
+pub(super) fn statements(text: &str) -> impl Iterator<Item = &str> {
+    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).filter(|it| !it.starts_with(';'));
+    lines.flat_map(|line| line.split('#').next().unwrap_or(line).split([';', '{']))
+}
+
+pub(super) fn words(statement: &str) -> impl Iterator<Item = &str> + Clone {
+    statement.split(|it: char| it.is_whitespace() || "\"'=,".contains(it)).filter(|it| !it.is_empty())
+}
+
 /// A path with a variable stands for the directory before it. A relative path counts if it is that of a certificate or configuration.
 pub(super) fn in_text(text: &str, directory: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();

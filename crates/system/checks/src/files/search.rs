@@ -5,9 +5,10 @@ use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
 use platform::unit::{self, Unit};
+use platform::users::Users;
 
 use super::policy::{self, ending, name};
-use super::{Entry, Files, Role, Seeds, identity, names, packages};
+use super::{Entry, Files, Role, Seeds, document_root, identity, listen, names, packages};
 use crate::config::{self, MAX_BYTES};
 use crate::host::{Host, Place};
 
@@ -15,6 +16,9 @@ use crate::host::{Host, Place};
 const MAX_ENTRIES: usize = 600;
 const MAX_LISTED: usize = 5000;
 const MAX_READ: usize = 16 << 20;
+
+/// The entries of a document root that are looked at.
+const MAX_IN_ROOT: usize = 2000;
 
 const TABLE_ENDINGS: [&str; 5] = ["cdb", "db", "lmdb", "sqlite", "sqlite3"];
 
@@ -35,6 +39,8 @@ struct Search<'a> {
     /// What its start creates.
     prepared: Vec<PathBuf>,
     open: VecDeque<(PathBuf, Origin)>,
+    /// The document roots that were followed.
+    roots: BTreeSet<PathBuf>,
     listed: usize,
     read: usize,
     files: Files,
@@ -48,6 +54,7 @@ pub(super) fn run(host: &Host, seeds: &Seeds, unit: Option<&Unit>) -> Files {
         mounts: fs::read_to_string("/proc/self/mounts").unwrap_or_default(),
         prepared: Vec::new(),
         open: seeds.added.iter().map(|it| (it.into(), Origin::Own)).collect(),
+        roots: BTreeSet::new(),
         listed: 0,
         read: 0,
         files: Files { data_elsewhere: seeds.data.clone(), ..Files::default() },
@@ -302,6 +309,48 @@ impl Search<'_> {
         {
             let named = names::in_text(&text, path.parent().unwrap_or(path));
             self.open.extend(named.into_iter().map(|it| (it, Origin::Named)));
+            self.files.issues.extend(listen::issues(self.host, path, &text));
+            document_root::in_text(&text).iter().for_each(|it| self.follow_root(it));
+        }
+    }
+
+    /// Pages are not compared, so a root with many of them does not count against the limits.
+    fn follow_root(&mut self, root: &Path) {
+        if !self.roots.insert(root.to_owned()) {
+            return;
+        }
+        let Some(Place::Here(real, data)) = self.place(root) else { return };
+        let Ok(entries) = fs::read_dir(&real) else { return };
+        if let Some(application) = document_root::application(&self.judged(&real)) {
+            let [settings, state] =
+                ["etc", "var/lib"].map(|it| Path::new("/").join(&self.seeds.root).join(it).join(application));
+            self.open.extend(
+                (settings.is_dir() && self.ban(&settings, false).is_none())
+                    .then_some((settings, Origin::Own)),
+            );
+            Some(state).filter(|it| it.is_dir()).iter().for_each(|it| self.follow_root(it));
+        }
+        let users = Users::now();
+        let is_root_writable = document_root::is_writable(&data, &users);
+        for entry in entries.flatten().take(MAX_IN_ROOT) {
+            let path = entry.path();
+            let is_page =
+                entry.file_type().is_ok_and(|it| it.is_file()) && !document_root::is_settings_file(&path);
+            if is_page || policy::is_backup(&path) {
+                continue;
+            }
+            let Some(Place::Here(target, data)) = self.place(&path) else { continue };
+            let is_setting = self.judged(&target).starts_with("/etc")
+                || data.is_file() && document_root::is_settings_file(&path);
+            if is_setting && self.ban(&target, false).is_none() {
+                self.open.push_back((target, Origin::Own));
+            } else if data.is_dir()
+                && document_root::is_writable(&data, &users)
+                && document_root::has_uploads(&target, is_root_writable)
+                && self.place(&target).is_some()
+            {
+                self.files.uploads.insert(target);
+            }
         }
     }
 

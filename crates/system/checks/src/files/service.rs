@@ -133,6 +133,8 @@ impl Service {
         own.data.extend(files.data);
         own.data_elsewhere.extend(files.data_elsewhere);
         own.written.extend(files.written);
+        own.uploads.extend(files.uploads);
+        own.issues.extend(files.issues);
         own.untested.extend(files.untested);
         own.skipped.extend(files.skipped);
         own.is_cut_short |= files.is_cut_short;

@@ -123,3 +123,35 @@ fn a_search_names_the_files_that_it_could_not_take() {
     let files = search::run(&Host::new(&Input::default(), &Wanted::default()), &seeds, None);
     assert_eq!(Vec::from_iter(files.skipped.keys().map(|it| policy::name(it))), ["large.conf", "tab\t.conf"]);
 }
+
+#[test]
+fn a_document_root_leads_to_the_settings_and_uploads_of_its_application() {
+    let root = tempfile::tempdir().unwrap();
+    let at = |name: &str| root.path().join(name);
+    let write = |name: &str, text: &str| {
+        fs::create_dir_all(at(name).parent().unwrap()).unwrap();
+        fs::write(at(name), text.replace('@', root.path().to_str().unwrap())).unwrap();
+    };
+    write("etc/web/site", "root @/usr/share/wiki;\nAlias /blog @/srv/blog\nroot @/mounted;");
+    let files = "etc/wiki/local.php etc/elsewhere/db.php usr/share/wiki/index.php var/lib/wiki/attic/page var/lib/wiki/cache/a \
+        srv/blog/wp-config.php srv/blog/wp-config-sample.php srv/blog/index.php srv/blog/wp-admin/a srv/blog/wp-content/a mounted/config.php";
+    files.split_whitespace().for_each(|it| write(it, ""));
+    symlink(at("etc/elsewhere/db.php"), at("usr/share/wiki/db.php")).unwrap();
+    symlink("/etc/shadow", at("srv/blog/config.php")).unwrap();
+    for name in
+        ["var/lib/wiki/attic", "var/lib/wiki/cache", "srv/blog", "srv/blog/wp-admin", "srv/blog/wp-content"]
+    {
+        fs::set_permissions(at(name), std::os::unix::fs::PermissionsExt::from_mode(0o777)).unwrap();
+    }
+    let host = Host::new(&Input::default(), &Wanted { storage: [at("mounted")].into(), ..Wanted::default() });
+    let seeds = Seeds {
+        added: vec![at("etc/web").display().to_string()],
+        root: root.path().into(),
+        ..Seeds::default()
+    };
+    let files = search::run(&host, &seeds, None);
+    let copied = files.entries.iter().filter(|(_, it)| it.role.is_copied()).map(|(path, _)| path.clone());
+    let settings = ["etc/elsewhere/db.php", "etc/web/site", "etc/wiki/local.php", "srv/blog/wp-config.php"];
+    assert_eq!(Vec::from_iter(copied), settings.map(at));
+    assert_eq!(files.uploads, ["srv/blog/wp-content", "var/lib/wiki/attic"].map(at).into());
+}

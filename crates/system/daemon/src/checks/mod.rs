@@ -1,6 +1,7 @@
 //! This host's checker (`docs/internals/checks.md`): runs the checks when they are due, and sends the report to all nodes.
 
 mod calls;
+mod changed_files;
 mod child;
 mod directories;
 pub(crate) mod fence_devices;
@@ -46,6 +47,9 @@ const REST: u32 = 10;
 /// How long it waits for the node, or for the disk.
 const PATIENCE: Duration = Duration::from_secs(30);
 
+/// How long a test of changed files waits for the cluster to become idle. After that, it is left to a later round.
+const UNTIL_IDLE: Duration = Duration::from_secs(2);
+
 /// Agents that `systole verify` runs at a time.
 const CALLS: usize = 4;
 
@@ -55,6 +59,7 @@ struct Checker {
     units: Arc<Units>,
     vitals: Arc<Vitals>,
     child: Child,
+    tests: changed_files::Tests,
     /// Until the cluster has one.
     own_key: String,
     /// The last round: its key, the resources and alerts as XML, and its result.
@@ -96,6 +101,7 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
         units: units.clone(),
         vitals: vitals.clone(),
         child: Child::default(),
+        tests: changed_files::Tests::default(),
         own_key: format!("{:020}-{}", record::now(), crate::setup::uuid()),
         key: String::new(),
         configuration: String::new(),
@@ -197,6 +203,9 @@ impl Checker {
         }
         if is_due {
             self.round(due, false).await;
+            if orders.iter().all(|it| it.action != Action::Agents) {
+                self.test_changed_files(due).await;
+            }
         }
         if needs_round {
             self.vitals.update().await;
@@ -271,6 +280,25 @@ impl Checker {
         });
     }
 
+    async fn test_changed_files(&mut self, due: &Due) {
+        let unread = |it: &&checks::Checked| self.record.with(|past| past.needs_test(&it.id));
+        let ids = self.tests.due(self.output.resources.iter().filter(unread));
+        if ids.is_empty() || self.context.engine.is_none() {
+            return;
+        }
+        // a test must not get in the way of a start or stop
+        if timeout(UNTIL_IDLE, ask(&self.context, Request::WaitSettled)).await.is_err() {
+            self.next_round = self.next_round.min(Instant::now() + RETRY);
+            return;
+        }
+        self.round(due, true).await;
+        for checked in &mut self.output.resources {
+            if let Some(call) = checked.call.take().filter(|_| ids.contains(&checked.id)) {
+                self.tests.run(&self.context, checked, &call).await;
+            }
+        }
+    }
+
     async fn obey(&mut self, due: &Due, order: &Order) {
         let is_meant = |id: &str| order.subjects.is_empty() || order.subjects.iter().any(|it| it == id);
         match order.action {
@@ -286,6 +314,7 @@ impl Checker {
                 let mut running = tokio::task::JoinSet::new();
                 for checked in self.output.resources.iter_mut() {
                     let Some(call) = checked.call.take().filter(|_| is_meant(&checked.id)) else { continue };
+                    self.tests.note_verified(checked);
                     if running.len() >= CALLS {
                         running.join_next().await;
                     }
@@ -363,6 +392,9 @@ impl Checker {
                 files: numbered(&checked.files),
                 ..Default::default()
             };
+            if self.record.with(|past| past.needs_test(&it.id)) {
+                it.issues.extend(self.tests.failures(&it.id).cloned());
+            }
             self.record.with(|past| past.add_to(&mut it));
             resources.push(it);
         }

@@ -442,6 +442,13 @@ impl Past {
         self.resources.get(id).is_some_and(|it| it.is_up)
     }
 
+    /// Whether neither a start on this host nor `systole verify` has read the resource's present files.
+    pub fn needs_test(&self, id: &str) -> bool {
+        self.resources
+            .get(id)
+            .is_none_or(|it| it.verified.is_none() && (it.last_ran.is_none() || it.files_changed()))
+    }
+
     /// Whether a failure has yet to be compared with the state of the host.
     pub fn has_new_failure(&self) -> bool {
         self.resources.values().flat_map(|it| it.failures.values()).any(|it| it.fingerprint.is_none())
