@@ -188,8 +188,7 @@ impl Player<'_, '_> {
             if remedy == Remedy::ByHand {
                 self.undo()?;
             }
-            let advice = statuses.first().map(remedies::advice).unwrap_or_default();
-            self.apply(&advice);
+            self.apply(&statuses);
             self.verify()?;
         }
         let is_ready = self.says_ready(PATIENCE)?;
@@ -203,8 +202,9 @@ impl Player<'_, '_> {
         self.statuses().first().map_or_else(|| "nothing".to_owned(), describe)
     }
 
-    /// Only the next status judges the commands.
-    fn apply(&self, advice: &[String]) {
+    /// Types the commands that a status prints. Only the next status judges them.
+    fn apply(&self, statuses: &[Value]) {
+        let advice = statuses.first().map(remedies::advice).unwrap_or_default();
         let states = self.driver.states();
         let running = states.iter().find(|(_, state)| state.trim() != "stopped").map(|(node, _)| node);
         let mut typed = Vec::new();
@@ -288,6 +288,8 @@ impl Player<'_, '_> {
             }
             if !std::mem::replace(&mut is_cleaned, true) {
                 self.run(&self.driver.nodes[0], "clean_up")?;
+                // for the warnings that did not stand in the way of the failover
+                self.apply(&self.statuses());
                 self.verify()?;
             }
             self.driver.wait(POLL, |_| false)?;
