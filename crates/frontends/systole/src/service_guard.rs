@@ -9,6 +9,7 @@ use change::service_check::Check;
 use change::unit_settings::{CHECK, GUARD, UnitSettings};
 use change::{Change, Configuration};
 use commands::service_guard::{Trial, host_issues, too_old, try_check};
+use commands::steps::print_dry_run;
 use commands::watch::Watch;
 use commands::{Problem, Session, exit};
 use platform::unit_guard::{self, Guards};
@@ -185,7 +186,7 @@ fn check(watch: &mut Watch<'_>, arguments: &SetCheck) -> Result<(), Problem> {
     };
     let outcome = if arguments.remove { "no check".to_owned() } else { format!("the check {value}") };
     if arguments.dry_run {
-        println!("Nothing was done. {name} would have {outcome}.{reach}");
+        print_dry_run(&format!("{name} has {outcome}.{reach}"));
         return Ok(());
     }
     watch.session.edit("systole", edit)?;
@@ -236,7 +237,7 @@ fn guard(watch: &mut Watch<'_>, arguments: &SetGuard) -> Result<(), Problem> {
     let (names, state) = (commands::plain(&names), if arguments.off { "off" } else { "on" });
     warn(too_old(watch)?.filter(|_| !arguments.off));
     if arguments.dry_run {
-        println!("Nothing was done. The guard of {names} would be {state}.");
+        print_dry_run(&format!("The guard of {names} is {state}."));
         return Ok(());
     }
     let value = (!arguments.off).to_string();
@@ -269,10 +270,7 @@ fn guarded_parts(guards: &Guards, given: &str) -> io::Result<Vec<String>> {
 fn unguard(arguments: &Unguard) -> io::Result<()> {
     let guards = Guards::system();
     if arguments.dry_run {
-        println!(
-            "Nothing was done. This would change the guard of {}.",
-            guarded_parts(&guards, &arguments.unit)?.join(", ")
-        );
+        print_dry_run(&format!("The guard of {} is changed.", guarded_parts(&guards, &arguments.unit)?.join(", ")));
         return Ok(());
     }
     host::guard::check("change a unit's guard")?;

@@ -14,6 +14,9 @@ use crate::unit::{Unit, show};
 /// It sorts last, because a later drop-in could reset the conditions.
 pub const FILE: &str = "zz-systole-guard.conf";
 
+/// The directory of the permits, below the root.
+pub(crate) const PERMITS: &str = "run/systole/started-by-cluster";
+
 /// The content of an administrator's permit. Those of the cluster are empty.
 const LIFTED: &str = "lifted\n";
 
@@ -38,7 +41,7 @@ impl Guards {
     pub fn below(root: &Path) -> Guards {
         Guards {
             units: root.join("etc/systemd/system"),
-            permits: root.join("run/systole/started-by-cluster"),
+            permits: root.join(PERMITS),
             package: root.join("usr/share/systole"),
         }
     }

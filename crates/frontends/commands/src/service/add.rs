@@ -184,7 +184,7 @@ pub fn plan_with_members(
     plan.check_ids(configuration, &survey)?;
     plan.place(&survey, &members, node)?;
     if let Some(client) = client.filter(|_| survey.unavailable.is_none()) {
-        plan.compare_files(client, &group)?;
+        plan.compare_files(client, &group, &request.nodes)?;
     }
     let mounts = Vec::from_iter(group.iter().filter_map(|it| platform::unit::mount_point(&it.service.name)));
     let data = std::collections::BTreeSet::from_iter(
@@ -310,8 +310,7 @@ impl Plan {
 
     /// Compares the other hosts with the one on which the service will run. If that is open, the files decide it: they were most
     /// likely edited where the command runs.
-    fn compare_files(&mut self, client: &mut Client, group: &[&Survey]) -> Result<(), Problem> {
-        let nodes = group[0].service.nodes(|_| true);
+    fn compare_files(&mut self, client: &mut Client, group: &[&Survey], nodes: &[String]) -> Result<(), Problem> {
         if nodes.len() < 2 {
             return Ok(());
         }
@@ -320,7 +319,7 @@ impl Plan {
             None => client.status()?.node,
         };
         let units = group.iter().flat_map(|it| it.units()).map(|it| it.name.clone()).collect();
-        let files = Comparison::take(client, units, &nodes, &reference);
+        let files = Comparison::take(client, units, nodes, &reference);
         self.starts_here = self.node.is_none() && files.differs();
         if self.starts_here {
             self.node = Some(reference);

@@ -148,6 +148,8 @@ impl Survey {
         let is_handled = |other: &str| {
             group.iter().flat_map(|it| it.units().chain(&it.wrappers)).any(|it| it.name == short(other))
         };
+        // a condition may be about the service's storage, which only the active node has
+        let has_mount = group.iter().any(|it| it.service.name.ends_with(".mount"));
         let of_host = |host: &UnitOnHost| {
             let Some(details) = &host.details else {
                 return vec![format!(
@@ -169,7 +171,7 @@ impl Survey {
             let is_old = details.job.is_none() && name.ends_with(".timer");
             let is_old =
                 is_old.then(|| format!("the stop of {name} covers its job only from release 0.6.0 on"));
-            let is_skipped = details.false_condition.as_ref().map(|condition| {
+            let is_skipped = details.false_condition.as_ref().filter(|_| !details.guarded && !has_mount).map(|condition| {
                 format!("{name} cannot start now, because its start condition is false ({condition})")
             });
             starters

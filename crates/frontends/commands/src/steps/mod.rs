@@ -50,6 +50,12 @@ impl Mode {
     }
 }
 
+/// The dry run of a command that makes a single change.
+pub fn print_dry_run(change: &str) {
+    Mode { dry_run: true, yes: false }.print_heading("");
+    println!("  {}", plain(change));
+}
+
 /// One change of the hosts or the configuration, or one wait.
 pub struct Step<'a> {
     text: String,

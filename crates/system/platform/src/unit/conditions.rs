@@ -47,7 +47,9 @@ impl Unit {
         if self.is_skipped_by_command() {
             return Some("ExecCondition=".to_owned());
         }
-        let all = Vec::from_iter(self.conditions().ok()?.lines().flat_map(parse));
+        let mut all = Vec::from_iter(self.conditions().ok()?.lines().flat_map(parse));
+        // the cluster fulfils the condition of its guard when it starts the unit
+        all.retain(|it| !it.line.contains(crate::unit_guard::PERMITS));
         if all.is_empty() {
             return None;
         }

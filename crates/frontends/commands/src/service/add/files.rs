@@ -83,7 +83,7 @@ impl Comparison {
                 "Afterwards, 'systole service sync {id}' on {node} copies the configuration files from there."
             ));
         } else if self.gaps.is_empty() {
-            lines.push("The files that were found for it are the same on all hosts.".to_owned());
+            lines.push("No differences were found between its files on the hosts.".to_owned());
         }
         lines.extend(self.gaps.iter().map(|it| format!("{it}.")));
         lines.push(format!(
@@ -122,12 +122,12 @@ mod tests {
     }
 
     #[test]
-    fn the_files_are_the_same_only_if_all_hosts_have_answered() {
-        assert!(lines([Some(0); 3]).contains("are the same"));
+    fn no_differences_is_said_only_if_all_hosts_have_answered() {
+        assert!(lines([Some(0); 3]).contains("No differences"));
         for versions in [[None, Some(0), Some(0)], [Some(0), Some(0), None]] {
             let text = lines(versions);
             assert!(
-                text.contains("were not compared: no answer") && !text.contains("are the same"),
+                text.contains("were not compared: no answer") && !text.contains("No differences"),
                 "{text}"
             );
         }

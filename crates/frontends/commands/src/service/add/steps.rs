@@ -63,6 +63,11 @@ impl Plan {
         for copies in &self.keep {
             steps.then(copies.text(UnitAction::Keep), move |watch| self.keep_running(watch, copies));
         }
+        // a repeat could not see where the service has run
+        let is_restarted_on = |node: &&String| self.stop.iter().any(|it| it.nodes.contains(*node));
+        if let Some(node) = self.node.as_ref().filter(is_restarted_on) {
+            steps.note(&format!("  If this command is interrupted, repeat it with --node {node}"));
+        }
         self.check_text().iter().for_each(|text| steps.note(&format!("  {text}")));
         if self.interrupts() || self.leaves_data || self.starts_here {
             steps.ask_first();
