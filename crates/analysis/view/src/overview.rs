@@ -143,7 +143,9 @@ fn facts(health: &Health, status: &Status) -> impl Iterator<Item = String> {
     let (down, not_up) = (tops(&|it| it.state == State::Down), tops(&Service::is_down));
     let degraded = &tops(&|it| it.state == State::Degraded || health.outage(it).is_some()) - &not_up;
     let unmonitored = tops(&|it| it.is_unmonitored);
-    let others = &not_up | &unmonitored;
+    // an unfinished removal leaves the address of a database running
+    let stopped_databases = tops(&|it| it.database.is_some() && it.state == State::Disabled);
+    let others = &(&not_up | &unmonitored) | &stopped_databases;
     let blocked = &tops(&|it| matches!(it.failover, Readiness::Blocked(_))) - &others;
     let up = &(&tops(&Service::is_up) - &others) - &degraded;
     let is_ready = health.level() == Level::Ok && health.services.iter().all(|it| it.bound_to.is_none());

@@ -270,7 +270,10 @@ fn guarded_parts(guards: &Guards, given: &str) -> io::Result<Vec<String>> {
 fn unguard(arguments: &Unguard) -> io::Result<()> {
     let guards = Guards::system();
     if arguments.dry_run {
-        print_dry_run(&format!("The guard of {} is changed.", guarded_parts(&guards, &arguments.unit)?.join(", ")));
+        print_dry_run(&format!(
+            "The guard of {} is changed.",
+            guarded_parts(&guards, &arguments.unit)?.join(", ")
+        ));
         return Ok(());
     }
     host::guard::check("change a unit's guard")?;

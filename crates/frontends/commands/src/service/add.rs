@@ -310,7 +310,12 @@ impl Plan {
 
     /// Compares the other hosts with the one on which the service will run. If that is open, the files decide it: they were most
     /// likely edited where the command runs.
-    fn compare_files(&mut self, client: &mut Client, group: &[&Survey], nodes: &[String]) -> Result<(), Problem> {
+    fn compare_files(
+        &mut self,
+        client: &mut Client,
+        group: &[&Survey],
+        nodes: &[String],
+    ) -> Result<(), Problem> {
         if nodes.len() < 2 {
             return Ok(());
         }

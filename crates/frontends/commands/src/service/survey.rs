@@ -171,9 +171,11 @@ impl Survey {
             let is_old = details.job.is_none() && name.ends_with(".timer");
             let is_old =
                 is_old.then(|| format!("the stop of {name} covers its job only from release 0.6.0 on"));
-            let is_skipped = details.false_condition.as_ref().filter(|_| !details.guarded && !has_mount).map(|condition| {
-                format!("{name} cannot start now, because its start condition is false ({condition})")
-            });
+            let is_skipped = details.false_condition.as_ref().filter(|_| !details.guarded && !has_mount).map(
+                |condition| {
+                    format!("{name} cannot start now, because its start condition is false ({condition})")
+                },
+            );
             starters
                 .chain(is_skipped)
                 .chain(repeats)
