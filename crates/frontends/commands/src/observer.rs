@@ -114,7 +114,7 @@ impl Local {
         named.sort_by_key(|(service, _)| &service.top);
         let services = named.iter().map(|(service, members)| scene.service(&service.name, members, &nodes));
         let databases = health.services.iter().filter_map(|it| it.database.as_ref());
-        let services = services.chain(databases.map(archiving)).collect();
+        let services = services.chain(databases.map(archiving)).chain([syncing(live)]).collect();
         View { services, nodes }
     }
 }
@@ -141,6 +141,25 @@ fn archiving(database: &Database) -> Observed {
         advice: plain(&cause.advice(Manager::Systole)),
     });
     Observed::task(&database.id, "wal-archiving", trouble, database.commits().is_some())
+}
+
+/// The runs of `service sync` that have failed in hooks. A host without a report may still have such a failure.
+fn syncing(live: &api::Status) -> Observed {
+    let hosts = live.checks.as_ref().map_or(&[][..], |it| &it.hosts);
+    let issues = hosts.iter().flat_map(|host| host.issues.iter().map(move |issue| (&host.node, issue)));
+    let failures = issues.filter(|(_, issue)| Effects::of(issue).notify == OnNotify::FailedSync);
+    let trouble = failures.map(|(node, issue)| Trouble {
+        key: format!("{} {node}", issue.subject),
+        text: plain(&format!("on {node}, {}", issue.text)),
+        advice: plain(&issue.fix),
+    });
+    let trouble = trouble.reduce(|all, next| Trouble {
+        key: format!("{} {}", all.key, next.key),
+        text: format!("{}; {}", all.text, next.text),
+        advice: all.advice,
+    });
+    let is_known = live.members.iter().all(|member| hosts.iter().any(|it| it.node == member.name));
+    Observed::task("service", "sync", trouble, is_known)
 }
 
 impl Scene<'_> {

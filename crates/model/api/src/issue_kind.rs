@@ -143,6 +143,8 @@ kinds! {
     Stale = "stale",
     /// The daemon cannot store its state in the subject.
     StateDirectory = "state-directory",
+    /// `systole service sync` has failed outside a terminal.
+    Sync = "sync",
     /// systemd does not answer.
     Systemd = "systemd",
     /// A line in `/etc/systole/checks.d` is invalid.

@@ -60,6 +60,14 @@ impl Filter {
         Filter { host_words: [nodes, addresses].concat(), own_words, other_nodes, record }
     }
 
+    /// One digest, which is quick: that of the bytes, unless the host has own lines in the file. `real` has no links.
+    pub fn quick_digest(&self, real: &Path, content: &[u8]) -> Vec<u8> {
+        match self.record.files.get(real).filter(|it| it.has_slots()) {
+            Some(record) => self.with_records(&[(content, Some(record))], &[]).pop().unwrap_or_default(),
+            None => digest(content),
+        }
+    }
+
     /// Five digests of files with their contents, which [`view::health::files::is_same`] compares.
     pub fn digests(&self, files: &[(PathBuf, Vec<u8>)], ignored: &[String]) -> Vec<Vec<u8>> {
         let record = |path: &Path| match self.record.files.is_empty() {

@@ -148,6 +148,7 @@ pub async fn run(input: Input) -> Result<Output, String> {
     let document = xml::Document::parse(&input.cib).map_err(|error| error.to_string())?;
     let (cib, _) = cib::Cib::from_document(&document);
     let (table, mut issues) = table::Table::of_host(&input.tables);
+    issues.extend(files::failures::issues(&document));
     let mut wanted = needs::all(&cib, &table, &input);
     let host = Arc::new(Host::new(&input, &wanted));
     let all = wanted.resources.iter().flat_map(|it| &it.needs).chain(&wanted.alerts);

@@ -90,6 +90,8 @@ pub(crate) struct Resource {
     pub accepted: BTreeSet<String>,
     /// It may run on this node. Known only with the calls.
     pub is_allowed: bool,
+    /// The names of the nodes where it is active. Known only with the calls.
+    pub active_on: BTreeSet<String>,
 }
 
 #[derive(Default)]
@@ -193,6 +195,9 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
             },
             accepted: subjects::accepted(&model, id).map(str::to_owned).collect(),
             is_allowed: false,
+            active_on: (subject.instances.iter().flat_map(|it| model.resources[*it].active_on.iter()))
+                .map(|it| model.nodes[*it].name.to_string())
+                .collect(),
             uses_storage: false,
             unit: unit.map(|it| it.0),
             runs_everywhere: top.is_clone() && !top.promotable && !top.unique,

@@ -65,11 +65,31 @@ pub fn save<T: Serialize>(path: &Path, value: &T) -> io::Result<()> {
 
 /// Holds others off who would change the same state, until the file that this gives is dropped.
 pub fn lock(folder: &Path) -> io::Result<File> {
-    make_private(folder).map_err(named(folder))?;
-    let path = folder.join("lock");
-    let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(named(&path))?;
+    let file = open_lock(folder)?;
     file.lock()?;
     Ok(file)
+}
+
+/// As [`lock`], but `None` instead of a wait.
+pub fn try_lock(folder: &Path) -> io::Result<Option<File>> {
+    let file = open_lock(folder)?;
+    match file.try_lock() {
+        Ok(()) => Ok(Some(file)),
+        Err(fs::TryLockError::WouldBlock) => Ok(None),
+        Err(fs::TryLockError::Error(error)) => Err(error),
+    }
+}
+
+/// Whether somebody has the [`lock`] now.
+pub fn is_locked(folder: &Path) -> bool {
+    File::open(folder.join("lock"))
+        .is_ok_and(|it| matches!(it.try_lock_shared(), Err(fs::TryLockError::WouldBlock)))
+}
+
+fn open_lock(folder: &Path) -> io::Result<File> {
+    make_private(folder).map_err(named(folder))?;
+    let path = folder.join("lock");
+    File::options().create(true).truncate(false).write(true).open(&path).map_err(named(&path))
 }
 
 pub fn remove(path: &Path) -> io::Result<()> {

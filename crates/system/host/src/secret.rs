@@ -1,12 +1,25 @@
 //! Bytes that no log shows: keys, passwords, contents of files.
 
 use std::fmt;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// Hexadecimal in JSON, nothing in debug output.
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Secret(#[serde(with = "hex::serde")] Vec<u8>);
+/// Hexadecimal in JSON, nothing in debug output. Clones share the bytes, of which `service sync` has many.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Secret(Arc<[u8]>);
+
+impl Serialize for Secret {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        hex::serde::serialize(&*self.0, serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Secret {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Secret, D::Error> {
+        hex::serde::deserialize(deserializer).map(|bytes: Vec<u8>| Secret(bytes.into()))
+    }
+}
 
 impl Secret {
     /// So many random bytes.
@@ -19,7 +32,7 @@ impl Secret {
         ring::rand::SystemRandom::new()
             .fill(&mut bytes)
             .map_err(|_| std::io::Error::other("cannot get random bytes from the system"))?;
-        Ok(Secret(bytes))
+        Ok(Secret(bytes.into()))
     }
 
     pub fn bytes(&self) -> &[u8] {
@@ -34,7 +47,7 @@ impl Secret {
 
 impl<T: AsRef<[u8]>> From<T> for Secret {
     fn from(bytes: T) -> Secret {
-        Secret(bytes.as_ref().to_vec())
+        Secret(bytes.as_ref().into())
     }
 }
 

@@ -24,6 +24,9 @@ const STRANGERS: usize = 4;
 /// How long a connection may take to say who it is and what it wants.
 const GREETING: Duration = Duration::from_secs(20);
 
+/// How long a node may take to send its request, which may have many files.
+const TRANSFER: Duration = Duration::from_secs(120);
+
 /// How often certificates are looked at, and lists of hosts compared.
 const UPKEEP: Duration = Duration::from_secs(60 * 60);
 
@@ -150,8 +153,12 @@ impl Service {
         let mut stream = timeout(GREETING, accept).await??;
         let key = key_of(&stream);
         let caller = key.as_deref().and_then(|key| identity.hosts().owner(key));
-        let most = if caller.is_some() { MAX_MESSAGE } else { MAX_FIRST_MESSAGE };
-        let request: Request = timeout(GREETING, wire::receive(&mut stream, most)).await??;
+        let (most, limit) = match caller {
+            Some(caller) if self.is_listed(&identity, caller) => (wire::MAX_NODE_MESSAGE, TRANSFER),
+            Some(_) => (MAX_MESSAGE, GREETING),
+            None => (MAX_FIRST_MESSAGE, GREETING),
+        };
+        let request: Request = timeout(limit, wire::receive(&mut stream, most)).await??;
         let summary = request.summary();
         // it comes every few seconds
         let is_routine = matches!(request, Request::Notify(crate::notify::Job::Exchange(_)));
@@ -188,12 +195,16 @@ impl Service {
 
     /// A remote node has no list of nodes, and takes every known host for one.
     fn is_node(&self, identity: &Identity, caller: &str) -> bool {
-        let nodes = facts::nodes(&self.places);
+        self.is_listed(identity, caller)
+            || facts::nodes(&self.places).is_empty() && units::active(&[units::REMOTE])[0]
+    }
+
+    /// Whether `corosync.conf` has the caller as a node.
+    fn is_listed(&self, identity: &Identity, caller: &str) -> bool {
         let hosts = identity.hosts();
         // a host may be known under both its name and its address
         let owner = |node: &String| hosts.owner(&hosts.get(hosts.find(node)?)?.key);
-        nodes.iter().any(|node| owner(node) == Some(caller))
-            || nodes.is_empty() && units::active(&[units::REMOTE])[0]
+        facts::nodes(&self.places).iter().any(|node| owner(node) == Some(caller))
     }
 
     async fn perform(&self, request: Request) -> Reply {

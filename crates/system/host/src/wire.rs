@@ -29,6 +29,9 @@ pub(crate) const WARNING: &str = "Warning: ";
 pub const MAX_MESSAGE: u32 = 4 << 20;
 pub const MAX_FIRST_MESSAGE: u32 = 64 << 10;
 
+/// Largest message of a node of the host's own cluster, which may have the files of `service sync`.
+pub(crate) const MAX_NODE_MESSAGE: u32 = 160 << 20;
+
 /// Largest answer with a support bundle, whose bytes take two characters each.
 const MAX_REPORT: u32 = 256 << 20;
 
@@ -362,7 +365,11 @@ impl Request {
     }
 
     pub(crate) fn largest_answer(&self) -> u32 {
-        if matches!(self, Request::Report { .. }) { MAX_REPORT } else { MAX_MESSAGE }
+        match self {
+            Request::Report { .. } => MAX_REPORT,
+            Request::Sync(_) => MAX_NODE_MESSAGE,
+            _ => MAX_MESSAGE,
+        }
     }
 
     /// What it is, for the log: nothing that is secret.
@@ -496,12 +503,12 @@ pub(crate) async fn receive<T: DeserializeOwned>(
     let mut text = vec![0; length as usize];
     stream.read_exact(&mut text).await?;
     // the rest of a later protocol may not be readable
-    let envelope: Envelope<serde_json::Value> = serde_json::from_slice(&text)?;
+    let envelope: Envelope<serde::de::IgnoredAny> = serde_json::from_slice(&text)?;
     if envelope.protocol != PROTOCOL {
         let (own, other) = (PROTOCOL, envelope.protocol);
         return Err(io::Error::other(format!(
             "the host service there speaks protocol {other}, this one {own}: install the same release of Systole on both"
         )));
     }
-    Ok(serde_json::from_value(envelope.body)?)
+    Ok(serde_json::from_slice::<Envelope<T>>(&text)?.body)
 }

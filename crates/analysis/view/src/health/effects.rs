@@ -75,6 +75,8 @@ pub enum OnNotify {
     LostVote,
     /// The outage that it causes is planned work.
     Planned,
+    /// It is reported as the task `service/sync`, although all services may be well.
+    FailedSync,
 }
 
 /// The row of most kinds, and of those that a later release has added.
@@ -167,6 +169,10 @@ fn row(kind: IssueKind) -> Effects {
         Kind::Clock | Kind::Daemon | Kind::Link | Kind::Stale => USUAL,
         Kind::Alert | Kind::FailedAlert => finding(56, "events from that node are not reported"),
         Kind::Notification => finding(57, "nobody is notified of an outage"),
+        Kind::Sync => Effects {
+            notify: OnNotify::FailedSync,
+            ..finding(52, "other hosts may have old files, or a certificate that expires")
+        },
         Kind::Selinux => {
             finding(63, "they may not connect to the daemon, and DRBD may then not be promoted there")
         }

@@ -26,6 +26,12 @@ pub const OWNER: &str = "owner";
 /// It is listed only if the unit's user cannot read the file.
 pub const READABLE: &str = "readable";
 
+/// A directory with one version for all files below it, which are not listed.
+pub const BULK: &str = "bulk";
+
+/// A [`BULK`] directory has more paths than this.
+pub const LARGE_DIRECTORY: usize = 200;
+
 pub const NO_TEST: &str =
     "no configuration test is known for it, so only a start shows whether its files are valid";
 
@@ -61,7 +67,7 @@ struct List<'a> {
 
 impl<'a> List<'a> {
     fn of(all: &'a [ComparedItem]) -> List<'a> {
-        let files = all.iter().filter(|it| ![TREE, READABLE, DATA].contains(&&*it.kind));
+        let files = all.iter().filter(|it| ![TREE, READABLE, DATA, BULK].contains(&&*it.kind));
         List {
             items: all.iter().map(|it| ((&*it.kind, &*it.subject), it)).collect(),
             paths: files.map(|it| (&*it.subject, !it.missing)).collect(),
@@ -76,7 +82,19 @@ impl<'a> List<'a> {
     fn lacks(&self, path: &'a str) -> Option<&'a ComparedItem> {
         let is_complete = self.get(SEARCH, "").is_some_and(|it| !it.missing);
         let tree = Path::new(path).ancestors().skip(1).find_map(|it| self.get(TREE, it.to_str()?));
-        tree.filter(|_| is_complete && !self.paths.contains_key(path))
+        let is_unlisted = || {
+            Path::new(path).ancestors().any(|it| it.to_str().is_some_and(|it| self.get(BULK, it).is_some()))
+        };
+        tree.filter(|_| is_complete && !self.paths.contains_key(path) && !is_unlisted())
+    }
+
+    /// Whether it shows that the directory is too small to be a [`BULK`].
+    fn has_few_files_in(&self, directory: &str) -> bool {
+        let is_related =
+            |path: &str| Path::new(path).starts_with(directory) || Path::new(directory).starts_with(path);
+        self.get(SEARCH, "").is_some_and(|it| !it.missing)
+            && !self.items.keys().any(|(kind, path)| *kind == BULK && is_related(path))
+            && self.paths.keys().filter(|it| Path::new(it).starts_with(directory)).count() <= LARGE_DIRECTORY
     }
 }
 
@@ -91,9 +109,7 @@ pub(super) fn differences(
     let named = own.items.iter().chain(&active.items).filter(|it| it.kind == CONFIG).map(|it| &it.subject);
     let known = BTreeSet::from_iter(named.chain(own.issues.iter().map(|it| &it.subject)));
     found.retain(|it| !known.contains(&it.subject));
-    for it in found.iter_mut().filter(|it| matches!(&*it.kind, CONFIG | CERTIFICATE)) {
-        it.fix += &format!("; 'systole service sync {id}' on {node} copies its files");
-    }
+    advise_sync(&mut found, id, node);
     if own.files.iter().chain(&active.files).any(|it| it.kind == SEARCH && it.missing) {
         let text = format!("only some of its files were compared with {node}, because there are too many");
         let fix = format!("'systole service files {id} --exclude DIRECTORY' leaves some out");
@@ -107,6 +123,40 @@ pub(super) fn differences(
         fix: format!("see the finding of {node}"),
         ..it.clone()
     }));
+    found
+}
+
+/// Adds the command to the advice for each file that it copies. `node` is the active node.
+pub(super) fn advise_sync(issues: &mut [HostIssue], id: &str, node: &str) {
+    for it in issues.iter_mut().filter(|it| matches!(&*it.kind, CONFIG | CERTIFICATE)) {
+        it.fix += &format!("; 'systole service sync {id}' on {node} copies its files");
+    }
+}
+
+/// The large directories that differ, or that only one of the hosts has summed up.
+fn bulk_differences(here: &List<'_>, there: &List<'_>, node: &str) -> Vec<HostIssue> {
+    let mut found = Vec::new();
+    for (one, other) in [(here, there), (there, here)] {
+        for it in one.items.values().filter(|it| it.kind == BULK) {
+            let directory = &*it.subject;
+            let differs = match other.get(BULK, directory) {
+                Some(other) if it.versions.is_empty() || other.versions.is_empty() => continue,
+                Some(other) if is_same(&it.versions, &other.versions) => continue,
+                Some(_) => true,
+                None => other.has_few_files_in(directory),
+            };
+            let fix = "'systole service sync' with --diff shows the differences";
+            found.push(if differs {
+                let text = format!("the files in {directory} are different from those on {node}");
+                HostIssue::of_item(CONFIG, directory, Impact::Doubt, text, fix)
+            } else {
+                let text = format!(
+                    "the files in {directory} were not compared with {node}, because there are too many"
+                );
+                HostIssue::new(IssueKind::Search, directory, Impact::Unknown, text, fix)
+            });
+        }
+    }
     found
 }
 
@@ -127,7 +177,7 @@ pub fn compare(own: &[ComparedItem], active: &[ComparedItem], node: &str) -> Vec
     let is_content = |it: &&ComparedItem| [CONFIG, CERTIFICATE, GENERATED].contains(&&*it.kind);
     let absent =
         |kind: &str, path: &str| missing(if kind == GENERATED { CONFIG } else { kind }, path, Impact::Doubt);
-    for other in active.iter().filter(|it| !it.missing && !["", SEARCH, DATA].contains(&&*it.kind)) {
+    for other in active.iter().filter(|it| !it.missing && !["", SEARCH, DATA, BULK].contains(&&*it.kind)) {
         let (kind, path) = (&*other.kind, &*other.subject);
         found.extend(match here.get(kind, path) {
             Some(it) if is_same(&it.versions, &other.versions) => None,
@@ -162,6 +212,7 @@ pub fn compare(own: &[ComparedItem], active: &[ComparedItem], node: &str) -> Vec
         own.iter().filter(|it| it.kind == READABLE && there.get(READABLE, &it.subject).is_none());
     let unreadable = unreadable.filter(|it| there.paths.get(&*it.subject) == Some(&true));
     found.extend(unreadable.map(|it| missing(READABLE, &it.subject, Impact::Doubt)));
+    found.extend(bulk_differences(&here, &there, node));
     Vec::from_iter(found)
 }
 
@@ -226,6 +277,17 @@ mod tests {
                 differences(&host(own), &host(active), "shop", "n1").into_iter().map(|it| it.impact);
             assert_eq!(Vec::from_iter(impacts), Vec::from_iter((own || active).then_some(Impact::Unknown)));
         }
+    }
+
+    #[test]
+    fn a_large_directory_is_compared_as_a_whole() {
+        let (large, differs) =
+            ("search:: tree:/a: bulk:/a/b:1", "the files in /a/b are different from those on n1");
+        assert_eq!(found(large, large), "");
+        assert_eq!(found("search:: tree:/a: bulk:/a/b:2", large), differs);
+        assert_eq!(found("search:: tree:/a: config:/a/b/x:1", large), differs);
+        assert_eq!(found(large, "search:: tree:/a: config:/a/b/x:1"), differs);
+        assert!(found("search::- tree:/a: config:/a/b/x:1", large).contains("were not compared"));
     }
 
     #[test]

@@ -264,7 +264,11 @@ impl Table {
                 if let Some((own, (name, other))) =
                     own.as_ref().ok().zip(reference).filter(|_| !serving.contains(&node))
                 {
-                    let named = differences::of_items(&own.items, &other.items, name, accepts);
+                    let mut named = differences::of_items(&own.items, &other.items, name, accepts);
+                    // only the files of units are searched for, and copied without further settings
+                    if !other.files.is_empty() {
+                        files::advise_sync(&mut named.plain, &subject.id, name);
+                    }
                     issues.extend(named.plain);
                     searched =
                         [named.in_host_lines, files::differences(own, other, &subject.id, name)].concat();

@@ -117,6 +117,7 @@ impl Files {
                 CERTIFICATE => "certificate",
                 GENERATED => "generated",
                 DATA => "data",
+                view::health::files::BULK => "many files",
                 FILE | DIRECTORY => "must exist",
                 _ => continue,
             };

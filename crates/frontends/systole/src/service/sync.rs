@@ -1,18 +1,18 @@
 //! `systole service sync`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, IsTerminal};
+use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
 
 use commands::{Problem, exit};
-use host::sync::{Flags, Sender};
+use host::sync::{Failure, Flags, Sender, Voice};
 
 /// A directory with more new files than this is shown in one line.
 const LISTED: usize = 8;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole service sync nginx --dry-run\n  systole service sync nginx --approve\n  certbot renew --deploy-hook 'systole service sync nginx'\n  systole service sync --scripts\n\nIt needs root on a cluster node, and copies only paths that root has approved. If a test or the reload fails, the other hosts are restored.\nExits with 1 if it has failed, or has left out a node or a file that may have changed."
+    after_help = "Examples:\n  systole service sync nginx --diff\n  systole service sync nginx --approve\n  certbot renew --deploy-hook 'systole service sync nginx --certificates'\n  systole service sync --scripts\n\nIt needs root on a cluster node, and copies only paths that root has approved. The active node gets the files first. If a test, the reload or the service's check fails, the other hosts are restored.\nExits with 1 if it has failed, or has left out a node or a file that may have changed."
 )]
 pub struct Sync {
     /// The service, as 'systole service list' names it
@@ -21,13 +21,16 @@ pub struct Sync {
     /// Copy the scripts of service checks, alerts and rolls instead
     #[arg(long, conflicts_with = "name")]
     scripts: bool,
+    /// Copy only certificates and keys, as in a renewal hook. Other files cannot block it
+    #[arg(long, conflicts_with_all = ["scripts", "delete", "keep_lines", "replace_lines"])]
+    certificates: bool,
     /// Approve the new paths without asking. Do not use this in a hook
     #[arg(long)]
     approve: bool,
     /// Delete the files that only another host has
     #[arg(long)]
     delete: bool,
-    /// Replace files that are newer on another host
+    /// Also replace files that were changed on another host, or by a sync that this host has missed
     #[arg(long)]
     overwrite_newer: bool,
     /// Let the other hosts keep the lines of this file that the command has asked about
@@ -39,6 +42,9 @@ pub struct Sync {
     /// Test this host's files and show what would be copied, without changing anything
     #[arg(long)]
     dry_run: bool,
+    /// A dry run that also shows the changed lines, except those of keys and certificates
+    #[arg(long)]
+    diff: bool,
 }
 
 fn failed(error: io::Error) -> Problem {
@@ -49,7 +55,10 @@ fn failed(error: io::Error) -> Problem {
 fn listed(paths: &BTreeSet<PathBuf>, trees: &BTreeSet<PathBuf>, all: bool) -> String {
     let mut groups: BTreeMap<&PathBuf, Vec<&PathBuf>> = BTreeMap::new();
     for path in paths {
-        groups.entry(trees.iter().find(|it| path.starts_with(it)).unwrap_or(path)).or_default().push(path);
+        groups
+            .entry(path.ancestors().filter_map(|it| trees.get(it)).last().unwrap_or(path))
+            .or_default()
+            .push(path);
     }
     let lines = groups.into_iter().map(|(tree, files)| match files.len() {
         count if count > LISTED && !all => {
@@ -60,59 +69,88 @@ fn listed(paths: &BTreeSet<PathBuf>, trees: &BTreeSet<PathBuf>, all: bool) -> St
     lines.collect()
 }
 
+struct Terminal;
+
+impl Voice for Terminal {
+    fn say(&self, line: &str) {
+        // the hosts have to be restored also after the terminal has gone
+        let _ = writeln!(io::stdout(), "  {}", commands::plain(line));
+    }
+
+    fn is_interrupted(&self) -> bool {
+        crate::signals::came()
+    }
+}
+
 impl Sync {
     pub(super) fn run(&self) -> Result<(), Problem> {
         crate::steps::require_root()?;
-        let mut sender = Sender::open(&host::Places::system(), self.name.clone()).map_err(failed)?;
-        sender.warnings.iter().for_each(|it| eprintln!("Warning: {}", commands::plain(it)));
-        let new = sender.unapproved();
-        if !new.is_empty() {
-            let title = if self.approve && !self.dry_run {
-                "Approving these paths"
-            } else {
-                "These paths need your approval"
-            };
-            print!("{title}:\n{}", listed(&new, sender.trees(), self.dry_run));
-            let asks = io::stdin().is_terminal() && io::stderr().is_terminal();
-            if self.approve || self.dry_run {
-                sender.approve();
-            } else if asks {
-                if !crate::trial::agrees("Copy them, now and in later runs?") {
-                    return Err(Problem::new(
-                        exit::ERROR,
-                        "not approved: nothing was changed; 'systole service files --exclude' leaves paths out",
-                    ));
-                }
-                sender.approve();
-            }
-        }
-        let what = self
-            .name
-            .as_ref()
-            .map_or_else(|| "the scripts".to_owned(), |it| format!("the configuration of {it}"));
-        match self.dry_run {
-            true => println!("Nothing was done. This is what would happen to {what}:"),
-            false => println!("Copying {what}:"),
-        }
         let flags = Flags {
             delete: self.delete,
             overwrite_newer: self.overwrite_newer,
-            dry_run: self.dry_run,
+            dry_run: self.dry_run || self.diff,
+            diff: self.diff,
+            only_certificates: self.certificates,
             keep_lines: self.keep_lines.clone(),
             replace_lines: self.replace_lines.clone(),
         };
-        let outcome = sender.run(&flags, &|line| println!("  {}", commands::plain(line)));
-        if !self.dry_run {
-            crate::steps::refresh_checks();
+        let outcome = self.copy(&flags);
+        if flags.dry_run {
+            return outcome;
         }
-        outcome.map_err(failed)?;
-        let unapproved = (!sender.unapproved().is_empty()).then(|| {
-            "the paths that need approval were not copied: run it at a terminal, or with --approve".to_owned()
-        });
-        let missed = (!sender.missed.is_empty()).then(|| format!("{} did not get the files: run it again later; 'systole verify' shows the difference until then", sender.missed.join(", ")));
-        match Vec::from_iter(unapproved.into_iter().chain(missed).chain(sender.gaps)) {
+        if outcome.is_err() && !io::stderr().is_terminal() {
+            let failure = Failure { service: self.name.clone(), only_certificates: self.certificates };
+            if let Err(error) = host::sync::note_failure(&host::Places::system(), failure) {
+                eprintln!("Warning: the failure cannot be stored for 'systole status': {error}");
+            }
+        }
+        crate::steps::refresh_checks();
+        outcome
+    }
+
+    fn copy(&self, flags: &Flags) -> Result<(), Problem> {
+        let mut sender =
+            Sender::open(&host::Places::system(), self.name.clone(), flags, &Terminal).map_err(failed)?;
+        sender.warnings.iter().for_each(|it| eprintln!("Warning: {}", commands::plain(it)));
+        self.get_approval(&mut sender, flags.dry_run)?;
+        if !flags.dry_run {
+            crate::signals::note().map_err(failed)?;
+        }
+        let what = Sender::title(&self.name, self.certificates);
+        match flags.dry_run {
+            true => println!("Nothing was done. This is what would happen to {what}:"),
+            false => println!("Copying {what}:"),
+        }
+        sender.run(flags, &Terminal).map_err(failed)?;
+        match sender.gaps() {
             gaps if gaps.is_empty() => Ok(()),
             gaps => Err(Problem::new(exit::ERROR, gaps.join("\n"))),
         }
+    }
+
+    fn get_approval(&self, sender: &mut Sender, is_dry_run: bool) -> Result<(), Problem> {
+        let new = sender.unapproved();
+        if new.is_empty() {
+            return Ok(());
+        }
+        let title = if self.approve && !is_dry_run {
+            "Approving these paths"
+        } else {
+            "These paths need your approval"
+        };
+        print!("{title}:\n{}", listed(&new, sender.trees(), is_dry_run));
+        let asks = io::stdin().is_terminal() && io::stderr().is_terminal();
+        if self.approve || is_dry_run {
+            sender.approve();
+        } else if asks {
+            if !crate::trial::agrees("Copy them, now and in later runs?") {
+                return Err(Problem::new(
+                    exit::ERROR,
+                    "not approved: nothing was changed; 'systole service files --exclude' leaves paths out",
+                ));
+            }
+            sender.approve();
+        }
+        Ok(())
     }
 }

@@ -1,16 +1,16 @@
 //! From the found files to the items of a host's report. `view::health::files` compares them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use api::ComparedItem;
 use platform::users::Users;
 use view::health::files::{
-    CERTIFICATE, CONFIG, DATA, DIRECTORY, FILE, GENERATED, OWNER, READABLE, SEARCH, TREE,
+    BULK, CERTIFICATE, CONFIG, DATA, DIRECTORY, FILE, GENERATED, OWNER, READABLE, SEARCH, TREE,
 };
 
-use super::{Files, Role, Seeds, search};
+use super::{Files, Role, Seeds, bulk, search};
 use crate::config::{self, MAX_BYTES, STABLE_DIGESTS, digest};
 use crate::host::{Host, Place};
 use crate::needs::Need;
@@ -69,6 +69,7 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
     };
     let changed = |data: &std::fs::Metadata| data.ctime() * 1000 + data.ctime_nsec() / 1_000_000;
     report.items.push((item(SEARCH, Path::new(""), files.is_cut_short), Vec::new()));
+    let large = bulk::directories(files.entries.keys());
     for tree in files.trees.iter().filter(|it| !it.starts_with("/etc/systemd")) {
         let found = tree.metadata().ok();
         report.changed_ms = report.changed_ms.max(found.as_ref().map_or(0, changed));
@@ -81,6 +82,9 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
         };
         let content = || found.as_ref().and_then(|it| config::read(&it.0, MAX_BYTES).ok());
         let (kind, mut digests) = match (entry.role, &found) {
+            (Role::Config, Some((real, _))) if bulk::above(path, &large).is_some() => {
+                (CONFIG, Vec::from_iter(content().map(|it| host.filter.quick_digest(real, &it))))
+            }
             (Role::Config, Some(_)) => {
                 (CONFIG, host.filter.digests(&Vec::from_iter(content().map(|it| (path.clone(), it))), &[]))
             }
@@ -146,8 +150,28 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
         }
         report.items.push((item(kind, path, found.is_none()), digests));
     }
+    sum_up(&mut report.items, &large);
     report.items.extend(files.data.iter().map(|it| (item(DATA, it, false), Vec::new())));
     report.digest = hex::encode(digest(&contents));
     report.settings = hex::encode(digest(&settings));
     report
+}
+
+/// Replaces the items below each of the `large` directories with one item.
+fn sum_up(items: &mut Vec<(ComparedItem, Vec<Vec<u8>>)>, large: &BTreeSet<&Path>) {
+    let mut sums: BTreeMap<&Path, Vec<u8>> = BTreeMap::new();
+    items.retain(|(item, digests)| {
+        let directory = bulk::above(Path::new(&item.subject), large);
+        let Some(directory) = directory.filter(|_| ![READABLE, DIRECTORY].contains(&&*item.kind)) else {
+            return true;
+        };
+        let sum = sums.entry(directory).or_default();
+        // an empty directory makes no difference
+        if item.kind != TREE {
+            sum.extend(format!("{}\0{}\0{}\0", item.kind, item.subject, item.missing).bytes());
+            sum.extend(digests.concat());
+        }
+        false
+    });
+    items.extend(sums.into_iter().map(|(directory, sum)| (item(BULK, directory, false), vec![digest(&sum)])));
 }

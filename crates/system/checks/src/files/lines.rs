@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
+use super::record::FileRecord;
 use crate::config::{self, mentions};
 
 pub(super) const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
@@ -38,6 +39,12 @@ pub(crate) fn split(content: &[u8]) -> Vec<Line<'_>> {
 /// Binary files, certificates and keys are only copied whole.
 pub(super) fn is_text(content: &[u8]) -> bool {
     !content.contains(&0) && !super::policy::is_pem(content)
+}
+
+/// Whether any line may name one of the `hosts`. It is much quicker than [`split`], and most files name none.
+pub(super) fn may_name_host(content: &[u8], record: Option<&FileRecord>, hosts: &BTreeSet<String>) -> bool {
+    let text = String::from_utf8_lossy(content);
+    record.is_some_and(|it| *it != FileRecord::default()) || hosts.iter().any(|it| text.contains(it.as_str()))
 }
 
 /// The first word of a line.

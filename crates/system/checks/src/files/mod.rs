@@ -3,7 +3,9 @@
 //! The search begins with the directories of the unit's package, the unit's files and the paths that a user has added, and
 //! follows the paths that configuration files name. It only reads, has limits, and stays off shared and moving storage.
 
+mod bulk;
 mod document_root;
+pub mod failures;
 mod identity;
 pub(crate) mod items;
 pub(crate) mod lines;

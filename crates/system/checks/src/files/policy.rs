@@ -47,11 +47,11 @@ pub(super) fn ending(path: &Path) -> &str {
 }
 
 fn is_below(path: &Path, list: &str) -> bool {
-    list.split_whitespace().any(|it| path.starts_with(it))
+    list.split_ascii_whitespace().any(|it| path.starts_with(it))
 }
 
 fn is_listed(name: &str, patterns: &str) -> bool {
-    patterns.split_whitespace().any(|it| matches(it, name))
+    patterns.split_ascii_whitespace().any(|it| matches(it, name))
 }
 
 /// Absolute, in UTF-8, and without `..` or control characters.
@@ -70,14 +70,19 @@ pub(super) fn is_state(path: &Path) -> bool {
 }
 
 pub(super) fn is_container(path: &Path) -> bool {
-    CONTAINERS.split_whitespace().any(|it| path == Path::new(it))
+    CONTAINERS.split_ascii_whitespace().any(|it| path == Path::new(it))
+}
+
+/// A directory that has the files of all services.
+pub(super) fn is_system_directory(path: &Path) -> bool {
+    path.parent().is_none_or(|it| it.parent().is_none())
 }
 
 pub(super) fn has_config_name(path: &Path) -> bool {
     CONFIG_ENDINGS.contains(&ending(path))
 }
 
-pub(super) fn has_certificate_name(path: &Path) -> bool {
+pub fn has_certificate_name(path: &Path) -> bool {
     CERTIFICATE_ENDINGS.contains(&ending(path))
 }
 

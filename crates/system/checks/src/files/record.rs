@@ -11,6 +11,9 @@ use serde::{Deserialize, Serialize};
 
 use super::lines::{self, Line};
 
+/// The state directory of the host service.
+pub(super) const DIRECTORY: &str = "/var/lib/systole/host";
+
 /// Its name in the state directory of the host service. The number is the version of its format. A field with a default
 /// can be added without a new version.
 pub const FILE: &str = "sync-record-1.json";
@@ -61,7 +64,7 @@ impl<'a> Mark<'a> {
 impl Record {
     /// This host's record, for the host checks. A damaged one counts as empty here, and `service sync` reports it.
     pub(crate) fn of_host() -> Record {
-        let content = std::fs::read(Path::new("/var/lib/systole/host").join(FILE)).unwrap_or_default();
+        let content = std::fs::read(Path::new(DIRECTORY).join(FILE)).unwrap_or_default();
         serde_json::from_slice(&content).unwrap_or_default()
     }
 }
@@ -129,7 +132,11 @@ impl Sent {
         hosts: &BTreeSet<String>,
         ignored: &[String],
     ) -> Sent {
-        let all = if lines::is_text(content) { lines::split(content) } else { Vec::new() };
+        let all = if lines::is_text(content) && lines::may_name_host(content, record, hosts) {
+            lines::split(content)
+        } else {
+            Vec::new()
+        };
         let mut found = BTreeMap::new();
         for (at, (line, mark)) in all.iter().zip(marks(record, &all)).enumerate() {
             let names_host = mark != Mark::Unrecorded || !lines::named(&line.text, hosts).is_empty();

@@ -13,9 +13,9 @@ use crate::config::{self, MAX_BYTES};
 use crate::host::{Host, Place};
 
 /// Limits for one resource: its entries, the entries of directories that are read, and the bytes that are read.
-const MAX_ENTRIES: usize = 600;
-const MAX_LISTED: usize = 5000;
-const MAX_READ: usize = 16 << 20;
+const MAX_ENTRIES: usize = 20_000;
+const MAX_LISTED: usize = 100_000;
+const MAX_READ: usize = 128 << 20;
 
 /// The entries of a document root that are looked at.
 const MAX_IN_ROOT: usize = 2000;

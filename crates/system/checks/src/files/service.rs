@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use api::{HostIssue, Impact, IssueKind};
 use change::Configuration;
 use change::services::Services;
+use change::unit_settings::UnitSettings;
 use view::health::hosts::note;
 
 use super::{Entry, Files, Seeds, policy, search};
@@ -24,6 +25,14 @@ pub struct Service {
     pub is_allowed: bool,
     /// Its resources, each with its tests and its unit.
     pub resources: Vec<(String, Call)>,
+    /// The nodes on which any of its resources is active.
+    pub active_on: BTreeSet<String>,
+    /// Those on which all are.
+    pub runs_on: BTreeSet<String>,
+    /// The ids of all primitives of the service, also if only one member is named. An edit of one can fail the check of another.
+    pub parts: Vec<String>,
+    /// Each active unit among the parts that has a service check, with that check.
+    pub checks: Vec<(String, String)>,
     /// This host's name and addresses.
     pub own_words: Vec<String>,
     /// The names of all nodes, without their domains.
@@ -37,7 +46,7 @@ pub struct Service {
 }
 
 /// The primitives of a group or clone, or a primitive with the further units that were added with it.
-fn resources(configuration: &Configuration, name: &str) -> Result<Vec<String>, String> {
+pub(super) fn resources(configuration: &Configuration, name: &str) -> Result<Vec<String>, String> {
     let missing =
         || format!("there is no service '{}': 'systole service list' shows all", name.escape_default());
     let services = Services::of(configuration);
@@ -56,6 +65,7 @@ pub(crate) fn script_seeds(wanted: &needs::Wanted) -> Seeds {
 
 impl Service {
     /// Searches this host. `cib` must have its status, and `reports` are those of all hosts. Without a name, it finds the scripts of checks, alerts and rolls.
+    /// Without `with_files`, the search for the files is left out.
     ///
     /// # Errors
     /// There is no such service.
@@ -65,6 +75,7 @@ impl Service {
         node: &str,
         name: Option<&str>,
         now: i64,
+        with_files: bool,
     ) -> Result<Service, String> {
         let document = xml::Document::parse(cib).map_err(|it| it.to_string())?;
         let (typed, _) = cib::Cib::from_document(&document);
@@ -83,13 +94,24 @@ impl Service {
             service.files = search::run(&host, &super::script_seeds(&wanted), None);
             return Ok(service);
         };
-        let ids = resources(&Configuration::new(document), name)?;
+        let configuration = Configuration::new(document);
+        let ids = resources(&configuration, name)?;
+        let services = Services::of(&configuration);
+        service.parts = services.find(name).iter().flat_map(|it| &it.parts).map(|it| it.id.clone()).collect();
+        let is_active =
+            |id: &String| wanted.resources.iter().any(|it| it.id == *id && !it.active_on.is_empty());
+        let mut units = UnitSettings::all(&configuration);
+        units.retain(|it| service.parts.contains(&it.resource) && is_active(&it.resource));
+        service.checks = units.into_iter().filter_map(|it| Some((it.unit, it.check?))).collect();
         for resource in wanted.resources.iter().filter(|it| ids.contains(&it.id)) {
             let rows = resource.needs.iter().filter(|it| it.kind == Kind::Config);
             service.ignored.extend(rows.clone().map(|it| (it.subject.clone(), it.ignored.clone())));
             let mut seeds = resource.seeds.clone();
             seeds.added.extend(rows.map(|it| it.subject.clone()));
-            let files = search::run(&host, &seeds, search::unit_of(&seeds).as_ref());
+            let files = match with_files {
+                true => search::run(&host, &seeds, search::unit_of(&seeds).as_ref()),
+                false => Files::default(),
+            };
             let unit_key = HostIssue::new(
                 IssueKind::Unit,
                 resource.unit.as_deref().unwrap_or_default(),
@@ -106,6 +128,7 @@ impl Service {
             service.excluded.extend(seeds.excluded);
             service.accepted.extend(resource.accepted.iter().cloned());
             service.is_allowed |= resource.is_allowed;
+            service.active_on.extend(resource.active_on.iter().cloned());
             // a resource in maintenance has no call
             let call = resource.call.clone().unwrap_or_else(|| Call {
                 probe: true,
@@ -117,6 +140,9 @@ impl Service {
             });
             service.resources.push((resource.id.clone(), call));
         }
+        let members = || wanted.resources.iter().filter(|it| ids.contains(&it.id));
+        let has_all = |node: &&String| members().all(|it| it.active_on.contains(*node));
+        service.runs_on = service.active_on.iter().filter(has_all).cloned().collect();
         Ok(service)
     }
 

@@ -97,14 +97,14 @@ fn the_search_follows_names_and_links() {
 #[test]
 fn a_search_ends_at_its_limit_and_says_so() {
     let root = tempfile::tempdir().unwrap();
-    (0..700).for_each(|number| fs::write(root.path().join(format!("{number}.conf")), "").unwrap());
+    (0..20_100).for_each(|number| fs::write(root.path().join(format!("{number}.conf")), "").unwrap());
     let seeds = Seeds {
         added: vec![root.path().join("*").display().to_string()],
         root: root.path().into(),
         ..Seeds::default()
     };
     let files = search::run(&Host::new(&Input::default(), &Wanted::default()), &seeds, None);
-    assert!(files.is_cut_short && files.entries.len() < 700 && files.untested.len() == 1);
+    assert!(files.is_cut_short && files.entries.len() < 20_100 && files.untested.len() == 1);
 }
 
 #[test]

@@ -34,8 +34,7 @@ pub(super) fn forget(places: &Places) -> io::Result<()> {
     files::remove(&path(places))
 }
 
-/// Whether it differs from an approved path only in its digits, as certbot's `fullchain2.pem` does from `fullchain1.pem`.
-pub(super) fn is_successor(path: &Path, approved: &BTreeSet<PathBuf>) -> bool {
-    let plain = |it: &Path| it.to_string_lossy().replace(|it: char| it.is_ascii_digit(), "");
-    approved.iter().any(|it| plain(it) == plain(path))
+/// A renewed certificate has the same as an approved one: certbot's `fullchain2.pem` follows `fullchain1.pem`.
+pub(super) fn without_digits(path: &Path) -> String {
+    path.to_string_lossy().replace(|it: char| it.is_ascii_digit(), "")
 }

@@ -7,10 +7,14 @@ use std::path::{Path, PathBuf};
 use checks::files::record::{Layout, Record};
 use checks::files::{Role, Service, policy};
 
+use super::memory::Memory;
 use super::tree::Tree;
 use super::xattrs::{group_of, with_group};
-use super::{Attributes, File, Order, Report, Step, own_lines};
+use super::{Attributes, File, Order, Report, Step, diff, has_any_at, own_lines};
 use crate::Places;
+
+/// So many files of a plan get a diff.
+const MAX_DIFFS: usize = 100;
 
 #[derive(Default)]
 pub(super) struct Plan {
@@ -25,6 +29,7 @@ struct Planner<'a> {
     service: &'a Service,
     order: &'a Order,
     record: Record,
+    memory: Memory,
     plan: Plan,
 }
 
@@ -33,7 +38,14 @@ impl Plan {
     /// The host's record cannot be read.
     pub fn of(places: &Places, service: &Service, order: &Order) -> io::Result<Plan> {
         let record = own_lines::load(places)?;
-        let mut planner = Planner { tree: Tree::of(places), service, order, record, plan: Plan::default() };
+        let mut planner = Planner {
+            tree: Tree::of(places),
+            service,
+            order,
+            record,
+            memory: Memory::load(places)?,
+            plan: Plan::default(),
+        };
         for (path, new) in &order.files {
             let step = planner.file(path, new).unwrap_or_else(|it| Some(Step::Refuse(it.to_string())));
             planner.plan.report.steps.extend(step.map(|it| (path.clone(), it)));
@@ -52,17 +64,38 @@ impl Planner<'_> {
     fn surplus_files(&mut self) {
         let Planner { order, service, .. } = *self;
         for (path, entry) in &service.files.entries {
-            let is_surplus = order.present.iter().all(|it| !it.starts_with(path))
-                && order.trees.iter().any(|it| path.starts_with(it));
+            let is_surplus =
+                !has_any_at(&order.present, path) && path.ancestors().any(|it| order.trees.contains(it));
             let may_go =
-                entry.role.is_copied() && service.ban(path, entry.role == Role::Certificate).is_none();
-            if is_surplus && may_go && self.tree.read(path).is_ok_and(|it| it.is_some()) {
-                self.plan
-                    .report
-                    .steps
-                    .insert(path.clone(), if order.delete { Step::Delete } else { Step::Keep });
-                self.plan.changes.extend(order.delete.then(|| (path.clone(), None)));
+                || entry.role.is_copied() && service.ban(path, entry.role == Role::Certificate).is_none();
+            let Some(old) = (is_surplus && may_go()).then(|| self.tree.read(path).ok()?).flatten() else {
+                continue;
+            };
+            let step = match self.conflict(path, Some(&old), None) {
+                _ if !order.delete => Step::Keep,
+                Some(reason) => Step::Refuse(reason.to_owned()),
+                None => Step::Delete,
+            };
+            if order.delete {
+                self.note_diff(path, Some(&old), None);
+                self.plan.changes.insert(path.clone(), None);
             }
+            self.plan.report.steps.insert(path.clone(), step);
+        }
+    }
+
+    fn conflict(&self, path: &Path, old: Option<&File>, new: Option<&File>) -> Option<&'static str> {
+        self.memory.conflict(&self.order.subject, path, old, new).filter(|_| !self.order.overwrite_newer)
+    }
+
+    fn note_diff(&mut self, path: &Path, old: Option<&File>, new: Option<&File>) {
+        let diffs = &mut self.plan.report.diffs;
+        if self.order.with_diffs && old.map(File::digest) != new.map(File::digest) {
+            let text = match diffs.len() < MAX_DIFFS {
+                true => diff::between(path, old, new),
+                false => format!("(only {MAX_DIFFS} files are shown)"),
+            };
+            diffs.insert(path.to_owned(), text);
         }
     }
 
@@ -78,18 +111,24 @@ impl Planner<'_> {
         }
         self.tree.ids(&new.attributes)?;
         let old = self.tree.read(path)?;
-        let file = self.result(path, new, old.as_ref())?;
+        let file = self.result(path, new, old.as_ref());
+        if new.content.is_some() {
+            self.note_diff(path, old.as_ref(), Some(file.as_ref().unwrap_or(new)));
+        }
+        let file = file?;
+        let digest = file.digest();
+        let is_same = old.as_ref().is_some_and(|it| it.digest() == digest);
+        // release 0.6.0 could not receive so long an answer
+        if new.content.is_some() && self.order.knowledge.is_some() {
+            self.plan.report.digests.insert(path.to_owned(), digest);
+        }
+        if let Some(reason) = (!is_same).then(|| self.conflict(path, old.as_ref(), Some(new))).flatten() {
+            return Err(io::Error::other(reason));
+        }
         let step = match &old {
             None => Step::Create,
-            Some(old) if file.digest() == old.digest() && file.attributes == old.attributes => {
-                return Ok(None);
-            }
-            Some(old) if file.digest() == old.digest() => Step::Adjust,
-            Some(old) if old.modified > new.modified && !self.order.overwrite_newer => {
-                return Err(io::Error::other(
-                    "is newer there: copy from that host, or use --overwrite-newer",
-                ));
-            }
+            Some(old) if is_same && file.attributes == old.attributes => return Ok(None),
+            Some(_) if is_same => Step::Adjust,
             Some(_) => Step::Replace,
         };
         match (new.attributes.mask, old.and_then(|it| it.attributes.mask)) {

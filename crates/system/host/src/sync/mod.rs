@@ -5,12 +5,17 @@
 
 mod approvals;
 mod changes;
+mod diff;
+mod failures;
+mod memory;
 mod own_lines;
 mod receive;
+mod reload;
 mod send;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod turn;
 mod xattrs;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,8 +28,10 @@ use checks::files::record::{FileRecord, Layout};
 use serde::{Deserialize, Serialize};
 
 use crate::{Places, Secret};
+pub use failures::{Failure, note_failure};
+use memory::{Memory, Synced};
 pub(crate) use receive::perform;
-pub use send::{Flags, Sender};
+pub use send::{Flags, Sender, Voice};
 
 /// A service's name; `None` for the scripts of checks, alerts and rolls.
 pub type Subject = Option<String>;
@@ -35,6 +42,9 @@ pub enum Job {
     Compare {
         subject: Subject,
         digests: BTreeMap<PathBuf, String>,
+        /// Release 0.6.0 does not ask for it, and could not receive so long an answer.
+        #[serde(default)]
+        with_memory: bool,
     },
     /// What would the order change?
     Plan(Order),
@@ -50,20 +60,30 @@ pub enum Job {
     /// Reload the units that are active here.
     Reload {
         subject: Subject,
+        /// Leave it out if the configuration test fails.
+        #[serde(default)]
+        tests_first: bool,
     },
     Approve {
         subject: Subject,
         paths: BTreeSet<PathBuf>,
     },
-    /// Remember this about the files of a finished copy. Release 0.6.0 does not know it.
+    /// Remember this about the files of a finished copy. Release 0.6.0 knows neither this nor the later jobs.
     Record {
         files: BTreeMap<PathBuf, FileRecord>,
+        synced: BTreeMap<PathBuf, Synced>,
+        /// The subject, unless only its certificates were copied.
+        whole: Option<String>,
     },
+    /// A sync of this kind has succeeded, so the finding about a failed one ends.
+    Resolve(Failure),
+    /// Is a sync running here?
+    IsBusy,
 }
 
 impl Job {
     pub(crate) fn only_reads(&self) -> bool {
-        matches!(self, Job::Compare { .. } | Job::Plan(_))
+        matches!(self, Job::Compare { .. } | Job::Plan(_) | Job::IsBusy)
     }
 }
 
@@ -78,6 +98,8 @@ impl std::fmt::Display for Job {
             Job::Reload { .. } => "reload a service if it is active",
             Job::Approve { .. } => "store the approved paths",
             Job::Record { .. } => "store the record of a copy",
+            Job::Resolve(_) => "forget the failed syncs of a service",
+            Job::IsBusy => "report whether a sync is running",
         })
     }
 }
@@ -99,6 +121,11 @@ pub struct Order {
     knowledge: Option<own_lines::Knowledge>,
     delete: bool,
     overwrite_newer: bool,
+    /// A test that fails with the old certificates too does not undo the copy.
+    #[serde(default)]
+    only_certificates: bool,
+    #[serde(default)]
+    with_diffs: bool,
 }
 
 /// A file, or a symbolic link with its target as the content.
@@ -165,6 +192,15 @@ struct Report {
     is_cut_short: bool,
     /// In a plan, for the files whose content was sent.
     layouts: BTreeMap<PathBuf, Layout>,
+    /// In a comparison: what the host remembers of the service's files.
+    memory: BTreeMap<PathBuf, Synced>,
+    /// In a plan: the digests that the files will have whose content was sent.
+    digests: BTreeMap<PathBuf, String>,
+    /// In a plan, on request.
+    diffs: BTreeMap<PathBuf, String>,
+    /// After a reload. `None` from release 0.6.0.
+    reloaded: Option<reload::Reloaded>,
+    is_busy: bool,
     /// Sentences.
     notes: Vec<String>,
     /// Why the test or the reload has failed. It may quote a program, so it is not logged.
@@ -192,16 +228,32 @@ impl Local {
     }
 
     fn service(&mut self, subject: &Subject) -> io::Result<Service> {
+        self.find(subject, true)
+    }
+
+    fn service_without_files(&mut self, subject: &Subject) -> io::Result<Service> {
+        self.find(subject, false)
+    }
+
+    fn find(&mut self, subject: &Subject, with_files: bool) -> io::Result<Service> {
         let cib = self.client.cib(&api::CibQuery::default()).map_err(io::Error::other)?;
         let reports = self.status.checks.clone().unwrap_or_default().hosts;
-        Service::find(&cib, reports, &self.status.node, subject.as_deref(), crate::now() / 1000)
+        Service::find(&cib, reports, &self.status.node, subject.as_deref(), crate::now() / 1000, with_files)
             .map_err(io::Error::other)
     }
 }
 
+/// Whether one of the paths is `path`, or below it.
+fn has_any_at(paths: &BTreeSet<PathBuf>, path: &PathBuf) -> bool {
+    paths.range::<PathBuf, _>(path..).next().is_some_and(|it| it.starts_with(path))
+}
+
 /// For a host that leaves its cluster.
 pub(crate) fn forget(places: &Places) -> io::Result<()> {
-    approvals::forget(places).and_then(|()| own_lines::forget(places))
+    approvals::forget(places)?;
+    own_lines::forget(places)?;
+    failures::forget(places)?;
+    Memory::forget(places)
 }
 
 /// Whether Corosync has this node as a member now, which takes more than a line in its file.

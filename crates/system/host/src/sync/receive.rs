@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use std::{fs, io};
 
 use api::{HostIssue, Impact};
 use checks::files::{Service, policy};
-use platform::unit::Unit;
 use serde::{Deserialize, Serialize};
 
 use super::changes::Plan;
+use super::memory::{Memory, Synced};
+use super::reload::{self, Reloaded};
 use super::tree::Tree;
-use super::{File, Job, Local, Order, Report, Step, approvals, own_lines};
+use super::{File, Job, Local, Order, Report, Step, approvals, failures, own_lines, turn};
 use crate::wire::{Answer, Reply};
-use crate::{Places, files, program};
+use crate::{Places, files};
 
 /// The replaced files of so many copies are kept.
 const KEPT: usize = 10;
@@ -22,21 +22,26 @@ const KEPT: usize = 10;
 /// Lists the replaced files of one copy. The number is the version of its format.
 const UNDO_FILE: &str = "undo-1.json";
 
-/// A service that rejects its new files may end just after its reload has succeeded.
-const SETTLING: Duration = Duration::from_secs(2);
-
 /// How to undo a copy.
 #[derive(Default, Serialize, Deserialize)]
 struct Undo {
     /// `None` for a path that did not exist.
     files: BTreeMap<PathBuf, Option<File>>,
     directories: Vec<PathBuf>,
+    /// What the host has remembered of those files.
+    #[serde(default)]
+    synced: BTreeMap<PathBuf, Synced>,
 }
 
 pub(crate) fn perform(places: &Places, job: Job) -> Reply {
     let service = |subject| Local::connect(places)?.service(subject);
     let report = match &job {
-        Job::Compare { subject, digests } => compare(&Tree::of(places), &service(subject)?, digests),
+        Job::Compare { subject, digests, with_memory } => {
+            let service = service(subject)?;
+            let mut memory = if *with_memory { Memory::load(places)?.files } else { BTreeMap::new() };
+            memory.retain(|path, _| digests.contains_key(path) || service.files.entries.contains_key(path));
+            Report { memory, ..compare(&Tree::of(places), &service, digests) }
+        }
         Job::Plan(order) => {
             let mut local = Local::connect(places)?;
             let Plan { mut report, .. } = Plan::of(places, &local.service(&order.subject)?, order)?;
@@ -47,16 +52,31 @@ pub(crate) fn perform(places: &Places, job: Job) -> Reply {
             reasons.chain(&mut report.notes).for_each(|text| *text = local.masked(text));
             report
         }
+        // release 0.6.0 does not wait for its turn
+        Job::Apply { order, .. } if order.knowledge.is_none() && turn::is_sending(places) => {
+            return Err(io::Error::other("another sync is running: try again when it has ended").into());
+        }
         Job::Apply { id, order } => {
             let service = service(&order.subject)?;
             apply(places, &service, id, order, || test(&service))?
         }
         Job::Restore { id } => restore(places, id).map(|()| Report::default())?,
-        Job::Reload { subject } => reload(&service(subject)?)?,
+        Job::Reload { subject, tests_first } => {
+            let mut local = Local::connect(places)?;
+            reload(&local.service_without_files(subject)?, &local.status.node, *tests_first)?
+        }
         Job::Approve { subject, paths } => {
             approvals::add(places, subject, paths).map(|()| Report::default())?
         }
-        Job::Record { files } => own_lines::store(places, files).map(|()| Report::default())?,
+        Job::Record { files, synced, whole } => {
+            Memory::change(places, |memory| {
+                memory.files.extend(synced.clone());
+                memory.services.extend(whole.clone());
+            })?;
+            own_lines::store(places, files).map(|()| Report::default())?
+        }
+        Job::Resolve(done) => failures::clear(places, done).map(|()| Report::default())?,
+        Job::IsBusy => Report { is_busy: turn::is_busy(places), ..Report::default() },
     };
     Ok(Answer::Content(serde_json::to_vec(&report).map_err(io::Error::other)?.into()))
 }
@@ -79,7 +99,7 @@ fn compare(tree: &Tree, service: &Service, digests: &BTreeMap<PathBuf, String>) 
     }
 }
 
-fn backups(places: &Places) -> PathBuf {
+pub(super) fn backups(places: &Places) -> PathBuf {
     places.state().join("replaced")
 }
 
@@ -95,7 +115,7 @@ pub(super) fn apply(
     service: &Service,
     id: &str,
     order: &Order,
-    test: impl FnOnce() -> io::Result<Report>,
+    test: impl Fn() -> io::Result<Report>,
 ) -> io::Result<Report> {
     let _lock = files::lock(&backups(places))?;
     let (tree, directory) = (Tree::of(places), backup(places, id)?);
@@ -108,7 +128,9 @@ pub(super) fn apply(
     if changes.is_empty() {
         return Ok(Report { steps, ..Report::default() });
     }
-    let mut undo = Undo::default();
+    let was_broken = order.only_certificates && test()?.failure.is_some();
+    let mut undo = Undo { synced: Memory::load(places)?.files, ..Undo::default() };
+    undo.synced.retain(|path, _| changes.contains_key(path));
     for path in changes.keys() {
         undo.files.insert(path.clone(), tree.read(path)?);
     }
@@ -121,9 +143,19 @@ pub(super) fn apply(
         None => tree.remove(path, false),
     });
     let tested = written
-        .and_then(|()| files::save(&directory.join(UNDO_FILE), &undo))
+        .and_then(|()| {
+            if undo.directories.is_empty() { Ok(()) } else { files::save(&directory.join(UNDO_FILE), &undo) }
+        })
         .and_then(|()| read_units(&undo))
-        .and_then(|()| test());
+        .and_then(|()| test())
+        .and_then(|mut report| {
+            let excused = report.failure.take_if(|_| was_broken);
+            report.notes.extend(excused.map(|it| format!("warning: also with the old certificates, {it}")));
+            if report.failure.is_none() {
+                remember(places, &changes)?;
+            }
+            Ok(report)
+        });
     let mut report = Report {
         steps,
         ..tested.unwrap_or_else(|it| Report { failure: Some(it.to_string()), ..Report::default() })
@@ -138,13 +170,24 @@ pub(super) fn apply(
     Ok(report)
 }
 
+/// These files are no edits of this host, also if the sender is killed before its record, or has release 0.6.0.
+fn remember(places: &Places, changes: &BTreeMap<PathBuf, Option<File>>) -> io::Result<()> {
+    Memory::change(places, |memory| {
+        for (path, file) in changes {
+            memory.files.entry(path.clone()).or_default().digest = file.as_ref().map(File::digest);
+        }
+    })
+}
+
 fn keep(directory: &Path, undo: &Undo) -> io::Result<()> {
     files::save(&directory.join(UNDO_FILE), undo)?;
     for (path, file) in
         undo.files.iter().filter_map(|it| Some((it.0, it.1.as_ref().filter(|it| !it.is_link)?)))
     {
         let copy = directory.join("files").join(path.strip_prefix("/").unwrap_or(path));
-        files::replace(&copy, file.bytes(), files::PRIVATE, None)?;
+        // these are for people, and the undo file is already on the disk
+        fs::create_dir_all(copy.parent().unwrap_or(directory))?;
+        platform::atomic_file::replace(&copy, file.bytes(), files::PRIVATE, |_| Ok(()))?;
     }
     Ok(())
 }
@@ -186,8 +229,12 @@ fn put_back(tree: &Tree, undo: &Undo) -> io::Result<()> {
 
 pub(super) fn restore(places: &Places, id: &str) -> io::Result<()> {
     let _lock = files::lock(&backups(places))?;
-    files::load(&backup(places, id)?.join(UNDO_FILE))?
-        .map_or(Ok(()), |undo| put_back(&Tree::of(places), &undo))
+    let Some(undo) = files::load::<Undo>(&backup(places, id)?.join(UNDO_FILE))? else { return Ok(()) };
+    put_back(&Tree::of(places), &undo)?;
+    Memory::change(places, |memory| {
+        memory.files.retain(|path, _| !undo.files.contains_key(path));
+        memory.files.extend(undo.synced.clone());
+    })
 }
 
 pub(super) fn test(service: &Service) -> io::Result<Report> {
@@ -202,36 +249,13 @@ pub(super) fn test(service: &Service) -> io::Result<Report> {
     })
 }
 
-fn reload(service: &Service) -> io::Result<Report> {
-    let mut report = Report::default();
-    for (id, call) in &service.resources {
-        let restart = format!("{id} has its old configuration until 'systole resource restart {id}'");
-        let Some(name) = call.unit.as_ref() else {
-            report.notes.extend(
-                (!call.probe).then(|| format!("{restart}, because only a systemd unit can be reloaded")),
-            );
-            continue;
-        };
-        let before = Unit::inspect(name)?;
-        if !name.ends_with(".service") || before.get("ActiveState") != "active" {
-            continue;
+/// With `tests_first`, a service is not reloaded with a configuration that somebody has left broken.
+fn reload(service: &Service, node: &str, tests_first: bool) -> io::Result<Report> {
+    let failure = if tests_first && service.active_on.contains(node) { test(service)?.failure } else { None };
+    match failure {
+        Some(failure) => {
+            Ok(Report { notes: vec![failure], reloaded: Some(Reloaded::Withheld), ..Report::default() })
         }
-        if before.get("NeedDaemonReload") == "yes" {
-            platform::unit_guard::reload()?;
-        }
-        if before.get("CanReload") != "yes" {
-            report.notes.push(format!("{restart}, because its unit cannot reload"));
-            continue;
-        }
-        let has_reloaded = program::output(&["systemctl", "reload", "--", name]).is_ok();
-        std::thread::sleep(SETTLING);
-        let after = Unit::inspect(name)?;
-        if !has_reloaded || !after.is_active() || after.get("InvocationID") != before.get("InvocationID") {
-            let what = if has_reloaded { "has ended after its reload" } else { "has failed to reload" };
-            report.failure = Some(format!("{id} {what}: 'journalctl -u {name}' there shows why"));
-            break;
-        }
-        report.notes.push(format!("{id} was reloaded"));
+        None => reload::run(service),
     }
-    Ok(report)
 }

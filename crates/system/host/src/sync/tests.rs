@@ -194,9 +194,9 @@ fn a_missing_owner_refuses_the_copy_and_no_log_has_a_content() {
 
 #[test]
 fn only_digits_may_change_in_the_name_of_a_renewed_certificate() {
-    let approved = BTreeSet::from(["/etc/le/archive/a/cert1.pem".into()]);
-    assert!(approvals::is_successor(Path::new("/etc/le/archive/a/cert12.pem"), &approved));
-    assert!(!approvals::is_successor(Path::new("/etc/le/archive/b/cert2.pem"), &approved));
+    let [approved, renewed, other] = ["/le/a/cert1.pem", "/le/a/cert12.pem", "/le/b/cert2.pem"]
+        .map(|it| approvals::without_digits(Path::new(it)));
+    assert!(approved == renewed && approved != other);
 }
 
 const ACL: &str = "system.posix_acl_access";

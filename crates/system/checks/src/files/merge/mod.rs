@@ -79,7 +79,10 @@ impl Merge<'_> {
     /// # Errors
     /// There are questions, and no answer.
     pub fn run(&self) -> Result<Merged, Vec<Question>> {
-        if !lines::is_text(self.sender.content) {
+        let may_name_host = |side: &Side<'_>| lines::may_name_host(side.content, side.record, self.hosts);
+        let is_plain =
+            self.ignored.is_empty() && !may_name_host(&self.sender) && !may_name_host(&self.receiver);
+        if is_plain || !lines::is_text(self.sender.content) {
             return Ok(Merged { content: self.sender.content.to_vec(), ..Merged::default() });
         }
         let new = lines::split(self.sender.content);

@@ -9,18 +9,29 @@ use checks::files::record::{FileRecord, Layout, Sent};
 
 use super::{Flags, Sender};
 use crate::fleet::Trouble;
+use crate::sync::memory::Synced;
 use crate::sync::own_lines::{self, Knowledge};
 use crate::sync::tree::Tree;
-use crate::sync::{Job, Order, Report, Step};
+use crate::sync::{Job, Order, Report, Step, has_any_at};
 
 /// Of the changed files together. Their bytes take two characters each in a message.
-const MAX_CHANGED: usize = 1800 << 10;
+const MAX_CHANGED: usize = 64 << 20;
+const MAX_CHANGED_FOR_0_6_0: usize = 1800 << 10;
+
+/// So many files of a refusal, or of one kind of step on one node, are named.
+const LISTED: usize = 20;
 
 #[derive(Default)]
 pub(super) struct Plan {
     pub targets: Vec<Target>,
-    /// For the user.
+    /// The order before it is fitted to a node.
+    pub whole: Order,
+    /// For the user: the nodes that are left out.
     pub lines: Vec<String>,
+    /// The lines for `--diff`.
+    pub diffs: Vec<String>,
+    /// Why nothing may be copied.
+    pub refusal: Option<String>,
     /// The lines of each regular file that name a host.
     sent: BTreeMap<PathBuf, Sent>,
     has_all_nodes: bool,
@@ -30,7 +41,14 @@ pub(super) struct Plan {
 pub(super) struct Target {
     pub node: String,
     pub order: Order,
-    steps: BTreeMap<PathBuf, Step>,
+    pub steps: BTreeMap<PathBuf, Step>,
+    /// For the user.
+    pub lines: Vec<String>,
+    /// It has release 0.6.0.
+    pub is_older: bool,
+    /// What it remembers now, and the digests that the differing files will have there.
+    pub memory: BTreeMap<PathBuf, Synced>,
+    pub digests: BTreeMap<PathBuf, String>,
     /// Of the files that it will have from this sync. Empty for release 0.6.0, which has no record.
     layouts: BTreeMap<PathBuf, Layout>,
 }
@@ -64,7 +82,7 @@ impl Plan {
 
 impl Sender {
     /// # Errors
-    /// A node refuses the copy.
+    /// The plan cannot be made.
     pub(super) fn plan(&mut self, flags: &Flags) -> io::Result<Plan> {
         let mut whole = self.order(flags);
         let mut plan = Plan::default();
@@ -93,12 +111,15 @@ impl Sender {
         }
         let mut refusals = Vec::new();
         for (node, comparison) in compared {
-            let target = self.target(node, &whole, &comparison, &mut plan)?;
+            let target = self.target(node, &whole, comparison, flags, &mut plan)?;
             let refused = target.steps.iter().filter(|(_, step)| matches!(step, Step::Refuse(_)));
             refusals.extend(refused.map(|(path, step)| describe(&target.node, path, step)));
             plan.targets.push(target);
         }
-        if refusals.is_empty() { Ok(plan) } else { Err(io::Error::other(refusals.join("\n"))) }
+        let missed = self.missed_sync(&plan.targets).filter(|_| !flags.overwrite_newer);
+        plan.refusal = missed.or_else(|| (!refusals.is_empty()).then(|| abridged(refusals)));
+        plan.whole = whole;
+        Ok(plan)
     }
 
     /// The nodes that take part, each with the files that differ there.
@@ -109,7 +130,8 @@ impl Sender {
         let others = self.local.status.members.iter().filter(|it| it.name != self.local.status.node);
         let mut compared = Vec::new();
         for (node, is_member) in Vec::from_iter(others.map(|it| (it.name.clone(), it.member))) {
-            let job = Job::Compare { subject: self.subject.clone(), digests: digests.clone() };
+            let job =
+                Job::Compare { subject: self.subject.clone(), digests: digests.clone(), with_memory: true };
             let reason = match is_member.then(|| self.ask(&node, job)) {
                 Some(Ok(report)) => {
                     compared.extend((!report.is_banned).then_some((node, report)));
@@ -158,7 +180,8 @@ impl Sender {
         &mut self,
         node: String,
         whole: &Order,
-        comparison: &Report,
+        comparison: Report,
+        flags: &Flags,
         plan: &mut Plan,
     ) -> io::Result<Target> {
         let differs = |path: &Path| comparison.steps.contains_key(path);
@@ -170,16 +193,22 @@ impl Sender {
             // without them, it takes no line of its own for one of this host
             order.words.clear();
         }
-        if order.files.values().map(|it| it.bytes().len()).sum::<usize>() > MAX_CHANGED {
-            let text = "the changed files are larger than 1.75 MiB together: copy the large ones in another way, or exclude them";
-            return Err(io::Error::other(text));
+        let (limit, shown) = match is_older {
+            true => (MAX_CHANGED_FOR_0_6_0, "1.75 MiB, the limit of its release 0.6.0"),
+            false => (MAX_CHANGED, "64 MiB"),
+        };
+        if order.files.values().map(|it| it.bytes().len()).sum::<usize>() > limit {
+            return Err(io::Error::other(format!(
+                "the changed files for {node} are together larger than {shown}: copy the large ones in another way, or exclude them"
+            )));
         }
         let mut report = self
             .ask(&node, Job::Plan(order.clone()))
             .map_err(|it| io::Error::other(format!("{node}: {it}")))?;
+        order.with_diffs = false;
         let mut steps = report.steps;
-        steps.retain(|path, step| {
-            let stays = matches!(step, Step::Delete | Step::Keep) && !self.is_surplus(path);
+        steps.retain(|path, _| {
+            let stays = !order.files.contains_key(path) && !self.is_surplus(path);
             order.present.extend(stays.then(|| path.clone()));
             !stays
         });
@@ -203,18 +232,25 @@ impl Sender {
         if comparison.is_cut_short {
             self.gaps.insert(cut_short(&node));
         }
-        plan.lines.extend(steps.iter().map(|(path, step)| describe(&node, path, step)));
+        let mut lines = describe_all(&node, &steps, flags.dry_run);
+        for (path, diff) in report.diffs.iter().filter(|(path, _)| steps.contains_key(*path)) {
+            plan.diffs.push(format!("--- {} on {node}\n+++ after the sync\n{diff}", path.display()));
+        }
+        if flags.diff && is_older && !steps.is_empty() {
+            plan.diffs.push(format!("{node} has release 0.6.0, which cannot show differences"));
+        }
         if steps.is_empty() {
             let has_all =
                 !comparison.is_cut_short && !self.service.files.is_cut_short && self.unapproved().is_empty();
             let state = match () {
                 () if !has_all => "only some files were compared, and those are the same",
+                () if comparison.steps.is_empty() && self.only_certificates => "has the same certificates",
                 () if comparison.steps.is_empty() => "has the same files",
                 () => "has the same files apart from its own lines",
             };
-            plan.lines.push(format!("{node}: {state}"));
+            lines.push(format!("{node}: {state}"));
         }
-        plan.lines.extend(report.notes.iter().map(|it| format!("{node}: {it}")));
+        lines.extend(report.notes.iter().map(|it| format!("{node}: {it}")));
         let mut layouts = BTreeMap::new();
         for (path, sent) in plan.sent.iter().filter(|(path, _)| !is_older && !is_skipped(path)) {
             let layout = if differs(path) {
@@ -224,11 +260,20 @@ impl Sender {
             };
             layouts.insert(path.clone(), layout);
         }
-        Ok(Target { node, order, steps, layouts })
+        Ok(Target {
+            node,
+            order,
+            steps,
+            lines,
+            is_older,
+            layouts,
+            memory: comparison.memory,
+            digests: report.digests,
+        })
     }
 
     /// For another host's file. This host's search omits data and unreadable directories, so its entries do not show that.
-    fn is_surplus(&self, path: &Path) -> bool {
+    pub(super) fn is_surplus(&self, path: &Path) -> bool {
         self.service.ban(path, true).is_none()
             && path.symlink_metadata().is_err_and(|it| it.kind() == io::ErrorKind::NotFound)
     }
@@ -243,7 +288,7 @@ impl Sender {
             files.remove(link);
         }
         let above = BTreeSet::from_iter(files.keys().flat_map(|it| it.ancestors().skip(1)));
-        let is_approved = |it: &&PathBuf| self.approved.iter().any(|path| path.starts_with(it));
+        let is_approved = |it: &&PathBuf| has_any_at(&self.approved, it);
         let has_approved = |it: &&PathBuf| {
             is_approved(it) || it.starts_with("/etc/systemd/system") && !self.approved.is_empty()
         };
@@ -253,13 +298,21 @@ impl Sender {
                 .into_iter()
                 .filter_map(|it| Some((it.to_owned(), tree.directory(it)?)))
                 .collect(),
-            trees: found.trees.iter().filter(|_| !found.is_cut_short).filter(has_approved).cloned().collect(),
+            trees: found
+                .trees
+                .iter()
+                .filter(|_| !found.is_cut_short && !self.only_certificates)
+                .filter(has_approved)
+                .cloned()
+                .collect(),
             present: found.entries.keys().filter(|it| it.symlink_metadata().is_ok()).cloned().collect(),
             files,
             words: self.service.own_words.clone(),
             knowledge: None,
             delete: flags.delete,
             overwrite_newer: flags.overwrite_newer,
+            only_certificates: self.only_certificates,
+            with_diffs: flags.diff,
         }
     }
 }
@@ -292,6 +345,24 @@ fn cut_short(node: &str) -> String {
         "the search on {node} has reached its limit, so changed files may have been missed: leave a large directory out with \
          'systole service files --exclude', and copy it in another way"
     )
+}
+
+/// The first of these lines, and the number of the others.
+pub(super) fn abridged(mut lines: Vec<String>) -> String {
+    let more = lines.len().saturating_sub(LISTED);
+    lines.truncate(LISTED);
+    lines.extend((more > 0).then(|| format!("  and {more} more")));
+    lines.join("\n")
+}
+
+/// Without `all`, many steps of one kind get one line.
+fn describe_all(node: &str, steps: &BTreeMap<PathBuf, Step>, all: bool) -> Vec<String> {
+    let kinds = [(Step::Create, "created"), (Step::Replace, "replaced"), (Step::Delete, "deleted")];
+    let counted = kinds.map(|(kind, verb)| (steps.values().filter(|it| **it == kind).count(), kind, verb));
+    let many = Vec::from_iter(counted.into_iter().filter(|(count, ..)| *count > LISTED && !all));
+    let named = steps.iter().filter(|(_, step)| many.iter().all(|(_, kind, _)| kind != *step));
+    let sums = many.iter().map(|(count, _, verb)| format!("{node}: {count} files are {verb}"));
+    sums.chain(named.map(|(path, step)| describe(node, path, step))).collect()
 }
 
 fn describe(node: &str, path: &Path, step: &Step) -> String {
