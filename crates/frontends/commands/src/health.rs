@@ -77,9 +77,9 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
         let distrusted = Vec::from_iter(devices.distrusted(&node.node));
         let trouble = match node.ways.is_empty() {
             true if !distrusted.is_empty() => Some(FenceTrouble::Distrusted { devices: distrusted }),
-            true => Some(FenceTrouble::Impossible { reason: node.missing.join("; ") }),
-            false if node.pretends => Some(FenceTrouble::Impossible { reason: PRETENDS.to_owned() }),
-            false if is_never_reset() => Some(FenceTrouble::Impossible { reason: NEVER_RESET.to_owned() }),
+            true => Some(without_device(configuration, &node, watchdog)),
+            false if node.pretends => Some(FenceTrouble::impossible(PRETENDS)),
+            false if is_never_reset() => Some(FenceTrouble::impossible(NEVER_RESET)),
             false => failures(configuration, cib, history, &node).or_else(|| {
                 (node.ways.iter().all(|it| it.ask) && !is_tested()).then_some(FenceTrouble::Unverified)
             }),
@@ -93,6 +93,30 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
         failed.or_else(|| record::proven(configuration, &devices, &node, history).err()).map(|it| (node, it))
     });
     Facts { untested: untested.collect(), ..facts }
+}
+
+/// Why no device can fence the node. Each disabled device is tried on a copy of the configuration.
+fn without_device(configuration: &Configuration, node: &NodeOutlook, watchdog: bool) -> FenceTrouble {
+    const ROLE: &str = "target-role";
+    let is_disabled = |it: &xml::NodeId| {
+        configuration.is_fence_device(*it)
+            && configuration.meta(*it, ROLE).is_some_and(|role| role.eq_ignore_ascii_case("stopped"))
+    };
+    let would_fence = |device: &xml::NodeId| {
+        let mut copy = Configuration::new(configuration.document.clone());
+        copy.set_meta(*device, &[(ROLE.to_owned(), "Started".to_owned())]);
+        let (cib, _) = Cib::from_document(&copy.document);
+        let devices = Devices::read(&cib, &cib::rule::RuleInput::at(clock::now()));
+        outlooks(&copy, &cib, &devices, watchdog).iter().any(|it| it.node == node.node && !it.ways.is_empty())
+    };
+    let device = configuration.resources().into_iter().filter(is_disabled).find(would_fence);
+    match device.map(|it| configuration.id(it).to_owned()) {
+        Some(id) => FenceTrouble::Impossible {
+            reason: format!("its fence device {id} is disabled"),
+            disabled: Some(id),
+        },
+        None => FenceTrouble::impossible(node.missing.join("; ")),
+    }
 }
 
 /// Whether this is the cluster that Debian's package `corosync` configures (rule 6.3.4).

@@ -220,6 +220,7 @@ impl Cause {
 fn repair_fencing(node: &str, trouble: &FenceTrouble, manager: Manager) -> String {
     let test = |status_only| Remedy::TestFencing { node: node.to_owned(), status_only }.command(manager);
     match trouble {
+        FenceTrouble::Impossible { disabled: Some(device), .. } => format!("pcs stonith enable {device}"),
         FenceTrouble::Impossible { .. } => {
             format!(
                 "add or enable a fence device for {node}; '{}' shows what is missing",

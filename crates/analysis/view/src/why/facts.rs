@@ -102,21 +102,23 @@ impl ClusterWait {
 pub enum FenceTrouble {
     Impossible {
         reason: String,
+        /// A device that could fence the node if it were enabled.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        disabled: Option<String>,
     },
     /// Every way to fence it needs one of these devices, which reported success while it kept running.
-    Distrusted {
-        devices: Vec<String>,
-    },
+    Distrusted { devices: Vec<String> },
     /// The latest attempts failed.
-    Failed {
-        times: usize,
-        reason: String,
-    },
+    Failed { times: usize, reason: String },
     /// Only the devices know whether they cover the node, and they have not been tested.
     Unverified,
 }
 
 impl FenceTrouble {
+    pub fn impossible(reason: impl Into<String>) -> FenceTrouble {
+        FenceTrouble::Impossible { reason: reason.into(), disabled: None }
+    }
+
     /// Whether no device would even be tried.
     pub fn is_impossible(&self) -> bool {
         matches!(self, FenceTrouble::Impossible { .. } | FenceTrouble::Distrusted { .. })

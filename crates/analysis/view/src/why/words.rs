@@ -165,7 +165,7 @@ fn cause(it: &Cause) -> String {
 
 fn fencing(node: &str, trouble: &FenceTrouble, needed: bool) -> String {
     let text = match trouble {
-        FenceTrouble::Impossible { reason } => format!("{node} cannot be fenced: {reason}"),
+        FenceTrouble::Impossible { reason, .. } => format!("{node} cannot be fenced: {reason}"),
         FenceTrouble::Distrusted { devices } => {
             format!("{node} cannot be fenced: {} reported success while it kept running", list(devices))
         }

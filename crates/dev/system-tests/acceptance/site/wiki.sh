@@ -1,10 +1,12 @@
 # shellcheck shell=bash disable=SC2034,SC2016
-# The client must get the edition from the wiki's settings, a page from its database, and each uploaded file.
+# The client must get the edition from the wiki's settings, a page and a setting from its database, and each uploaded file.
 SERVICE=wiki UNIT=nginx PACKAGES='nginx php8.2-fpm mediawiki postgresql-15' CONFIG=/etc/php/8.2/fpm/pool.d/www.conf
 SETTINGS=/etc/mediawiki/LocalSettings.php DATABASE=/etc/postgresql/15/main
 
 write_configuration() {
     expect edition 1
+    expect password secret
+    expect work_mem 4MB
     echo '$wgSitename = "Edition 1";' >>$SETTINGS
     sync
     write_page
@@ -14,6 +16,7 @@ is_served() {
     got page "$(curl -sS -m 10 'http://10.20.0.121/index.php?title=Notes&action=raw' | head -c 200)" || return
     got edition "$(curl -sS -m 10 'http://10.20.0.121/api.php?action=query&meta=siteinfo&format=json' | grep -oP '"sitename":"Edition \K\d+')" ||
         return
+    got work_mem "$(PGPASSWORD=$(expected password) psql -h 192.168.0.120 -U wiki -Atc 'SHOW work_mem' 'dbname=wiki connect_timeout=3')" || return
     [ ! -e "$SHARED/expected-upload" ] || got upload "$(curl -sS -m 10 http://10.20.0.121/images/plan.txt | head -c 200)"
 }
 
@@ -24,11 +27,10 @@ typo() { keep $CONFIG; sed -i 's/^pm.max_children/pm.max_chlidren/' $CONFIG; }
 upload() { expect upload "plan $RANDOM"; expected upload | as_user www-data tee /var/lib/mediawiki/images/plan.txt; }
 undo_upload() { rm -f /var/lib/mediawiki/images/plan.txt "$SHARED/expected-upload"; }
 
-as_wiki() { PGPASSWORD=$(grep -oP 'wgDBpassword = "\K[^"]+' $SETTINGS) psql -h 192.168.0.120 -U wiki -c "$1" wiki; }
-
 change_password() {
     local new=secret$RANDOM
-    as_wiki "ALTER ROLE wiki PASSWORD '$new'"
+    PGPASSWORD=$(expected password) psql -h 192.168.0.120 -U wiki -c "ALTER ROLE wiki PASSWORD '$new'" wiki
+    expect password "$new"
     sed -i -E "s/(wgDBpassword = \")[^\"]+/\1$new/" $SETTINGS
 }
 
@@ -36,8 +38,8 @@ switch_over() { systole service move postgresql; }
 
 # It runs on each host, and acts on the primary.
 on_primary() { if [ "$(as_user postgres psql -Atc 'SELECT pg_is_in_recovery()')" = f ]; then as_user postgres psql "$@"; fi; }
-alter_system() { on_primary -c "ALTER SYSTEM SET work_mem = '16MB'" -c 'SELECT pg_reload_conf()'; }
-undo_alter_system() { on_primary -c 'ALTER SYSTEM RESET work_mem' -c 'SELECT pg_reload_conf()'; }
+alter_system() { expect work_mem 16MB; on_primary -c "ALTER SYSTEM SET work_mem = '16MB'" -c 'SELECT pg_reload_conf()'; }
+undo_alter_system() { expect work_mem 4MB; as_user postgres psql -c 'ALTER SYSTEM RESET work_mem' -c 'SELECT pg_reload_conf()'; }
 
 misspell_setting() { keep $DATABASE/postgresql.conf; echo 'shared_bufers = 256MB' >>$DATABASE/postgresql.conf; }
 undo_misspell_setting() { restore $DATABASE/postgresql.conf; }

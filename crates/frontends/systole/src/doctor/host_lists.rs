@@ -28,7 +28,7 @@ pub(super) fn check(cib: &Cib, facts: &mut Facts) {
                 "it is not among the hosts listed by {}; pcmk_host_map translates the names",
                 ids.join(", ")
             );
-            *trouble = FenceTrouble::Impossible { reason };
+            *trouble = FenceTrouble::impossible(reason);
         }
     }
 }

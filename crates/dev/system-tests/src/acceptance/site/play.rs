@@ -250,6 +250,9 @@ impl Player<'_, '_> {
                 if !self.becomes_ready(Remedy::Nothing)? {
                     break;
                 }
+                // or the next loss would continue this incident
+                let missing = self.inbox.await_end(self.driver, began)?;
+                self.grades.judge(Check::WrongOutcome, missing);
             }
         }
         Ok(())
