@@ -110,7 +110,7 @@ fn the_service_visits_each_node_that_can_take_it_and_constraints_of_users_stay()
     site.test(
         "web --dry-run",
         0,
-        &["Nothing was done. The test moves web from node1 to node2, node3 and back"],
+        &["Nothing was done.", "The test moves web from node1 to node2, node3 and back"],
     );
     assert_eq!(site.starts(), "");
     site.test(

@@ -133,7 +133,7 @@ pub(super) fn add(arguments: &Add) -> Result<(), Problem> {
         return Ok(());
     }
     report(&mut watch, &plan.id)?;
-    super::test::offer(&mut session, &plan.id, arguments.timeout, arguments.mode().asks())
+    super::test::offer(&mut session, &plan.id, arguments.timeout, arguments.mode())
 }
 
 /// The preview. A service that the cluster would not start, or would move, is refused.

@@ -3,17 +3,17 @@
 mod one_move;
 mod route;
 
-use std::io::{IsTerminal, Write};
+use std::io::Write;
 use std::time::Duration;
 
 use api::CheckAction;
+use commands::steps::Mode;
 use commands::watch::Watch;
 use commands::{Problem, Session, exit};
 
 use self::one_move::Outcome;
 use self::route::Route;
 use crate::signals;
-use crate::trial::agrees;
 
 /// The exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
@@ -58,25 +58,24 @@ impl Test {
         let mut watch = watch(&mut session, self.timeout);
         let route = Route::plan(&mut watch, &self.name, &self.nodes)
             .map_err(|it| it.followed_by("Nothing was moved."))?;
-        if self.dry_run {
-            print(&format!("Nothing was done. {}", route.description()));
+        let mode = Mode { dry_run: self.dry_run, yes: self.yes };
+        mode.print_heading(&format!("Testing {}:", route.name));
+        route.description().lines().for_each(|line| print(&format!("  {line}")));
+        if mode.dry_run {
             return Ok(());
         }
-        print(&route.description());
-        if !self.yes && std::io::stdin().is_terminal() && !agrees("Continue?") {
-            return Err(Problem::new(exit::ERROR, "not confirmed: nothing was moved"));
-        }
+        mode.confirm()?;
         follow(&mut watch, &route)
     }
 }
 
 /// For a service that was just added: asks whether to test it, or only names the test. It is silent if the test would refuse.
-pub(super) fn offer(session: &mut Session, name: &str, timeout: u32, asks: bool) -> Result<(), Problem> {
+pub(super) fn offer(session: &mut Session, name: &str, timeout: u32, mode: Mode) -> Result<(), Problem> {
     let mut watch = watch(session, timeout);
     let Ok(route) = Route::plan(&mut watch, name, &[]) else { return Ok(()) };
-    if asks {
+    if mode.asks() {
         print(&format!("\nOnly a real start proves a standby. {}", route.description()));
-        if agrees("Test it now?") {
+        if mode.accepts("Test it now?") {
             return follow(&mut watch, &route)
                 .map_err(|it| it.context(format!("{name} is added, but its test has ended")));
         }
