@@ -23,7 +23,7 @@ mod stalls;
 mod standby;
 pub(crate) mod storage;
 pub mod subjects;
-mod untried;
+pub mod untried;
 mod verdict;
 mod vitals;
 

@@ -6,6 +6,10 @@ use scheduler::model::Model;
 use super::Service;
 use super::hosts::{Cell, Row, Table};
 
+/// The score of `systole service test` for the node that the service leaves. After a failed start, the cluster itself thus chooses
+/// that node, and not an untested one. It is finite, so that the target's INFINITY wins. The hosts recognise a test by it.
+pub const FALLBACK_SCORE: &str = "100000";
+
 /// The ids of the running services of `systole service add` that are untried on all of their standbys.
 pub(super) fn all(model: &Model, services: &[Service], table: &Table) -> Vec<String> {
     let is_untried = |service: &&Service| {

@@ -8,6 +8,7 @@ pub(crate) mod fence_devices;
 mod notifications;
 mod record;
 pub(crate) mod strays;
+mod tested_starts;
 mod validation;
 mod vitals;
 
@@ -93,6 +94,7 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
     tokio::spawn(follow(context.clone(), news));
     tokio::spawn(crate::client_links::serve(context.clone(), dues.clone()));
     tokio::spawn(send_evidence(context.clone(), record.clone()));
+    tokio::spawn(tested_starts::watch(context.clone(), record.clone()));
     tokio::spawn(units.clone().serve(context.clone(), dues.clone()));
     let vitals = Vitals::start(&context);
     let mut checker = Checker {

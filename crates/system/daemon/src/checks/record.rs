@@ -30,6 +30,7 @@ pub(crate) struct Record {
     /// Texts about failures that the cluster has not got yet.
     evidence: Mutex<Vec<String>>,
     pub(super) has_evidence: tokio::sync::Notify,
+    pub(super) has_failed_start: Notify,
     past: Mutex<Past>,
     pub(super) changed: Notify,
 }
@@ -46,6 +47,9 @@ pub(super) struct Past {
     /// The resources whose probe or start has worked since the checker last asked.
     #[serde(skip)]
     working: BTreeSet<String>,
+    /// Those whose start has failed since that was last asked.
+    #[serde(skip)]
+    pub failed_starts: BTreeSet<String>,
     /// By program: how its last run has failed.
     #[serde(skip)]
     alerts: BTreeMap<String, String>,
@@ -95,6 +99,9 @@ struct Failure {
     reason: String,
     /// Of the passive checks after it. Another one means that something was repaired.
     fingerprint: Option<String>,
+    /// No change of the host counts as its repair.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    awaits_start: bool,
 }
 
 pub(super) fn now() -> i64 {
@@ -181,6 +188,7 @@ impl Resource {
                     at_ms: jiff::Timestamp::now().as_millisecond(),
                     reason: reason(outcome),
                     fingerprint: None,
+                    awaits_start: false,
                 },
             );
             if operation == "start" {
@@ -232,19 +240,20 @@ impl Resource {
     fn issues(&self, id: &str, now: i64) -> Vec<HostIssue> {
         let clear = format!("'systole verify --clear {id}'");
         let mut all = Vec::from_iter(self.verified.iter().flat_map(|it| it.2.clone()));
-        for (operation, Failure { at, reason, .. }) in &self.failures {
+        for (operation, Failure { at, reason, awaits_start, .. }) in &self.failures {
             let (kind, impact) = match operation.as_str() {
                 "migration" => (IssueKind::FailedMigration, Impact::Risk),
                 "promote" => (IssueKind::FailedPromote, Impact::Doubt),
                 _ => (IssueKind::FailedStart, Impact::Doubt),
             };
             let text = format!("the last {operation} of {id} failed ({reason}, {})", local_time(*at));
+            let command = if *awaits_start { "systole service test" } else { "pcs resource cleanup" };
             all.push(HostIssue::new(
                 kind,
                 "",
                 impact,
                 text,
-                format!("fix the cause, then run 'pcs resource cleanup {id}'"),
+                format!("fix the cause, then run '{command} {id}'"),
             ));
         }
         all.extend(looping(&self.crashes, now).map(|count| {
@@ -293,6 +302,10 @@ impl Record {
         {
             past.working.insert(cib::base_name(&run.resource).to_owned());
             self.changed.notify_one();
+        }
+        if run.action == "start" && (outcome.status, outcome.exit_code) != (Status::Done, exit_code::OK) {
+            past.failed_starts.insert(cib::base_name(&run.resource).to_owned());
+            self.has_failed_start.notify_one();
         }
         if past.resources.entry(cib::base_name(&run.resource).to_owned()).or_default().observe(
             run,
@@ -432,10 +445,19 @@ impl Past {
         self.resources.retain(|id, it| {
             let Some(present) = fingerprints.get(id) else { return it.is_up };
             let Some(present) = (!present.is_partial).then_some(&present.fingerprint) else { return true };
-            it.failures.retain(|_, it| *it.fingerprint.get_or_insert_with(|| present.clone()) == *present);
+            it.failures.retain(|_, it| {
+                *it.fingerprint.get_or_insert_with(|| present.clone()) == *present || it.awaits_start
+            });
             it.verified.take_if(|(_, then, _)| *then != *present);
             true
         });
+    }
+
+    /// Keeps the finding of a failed start until a start succeeds, or a cleanup names the resource.
+    pub fn await_start(&mut self, id: &str) {
+        if let Some(failure) = self.resources.get_mut(id).and_then(|it| it.failures.get_mut("start")) {
+            failure.awaits_start = true;
+        }
     }
 
     pub fn is_up(&self, id: &str) -> bool {

@@ -10,14 +10,11 @@ use client::Client;
 use commands::outlook::Outlook;
 use commands::watch::{Snapshot, Watch};
 use commands::{Problem, clock, exit, plain};
+use view::health::untried::FALLBACK_SCORE;
 use view::status::Failure;
 
 use super::route::Route;
 use crate::signals;
-
-/// The score for the node that the service leaves. After a failed start, the cluster itself thus chooses that node, and not an
-/// untested one. It is finite, so that the target's INFINITY wins.
-const FALLBACK_SCORE: &str = "100000";
 
 /// How long the service has to keep running. A unit of `Type=simple` has started before it reads its configuration.
 const STAY: Duration = Duration::from_secs(2);
