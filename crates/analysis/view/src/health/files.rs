@@ -26,6 +26,9 @@ pub const OWNER: &str = "owner";
 /// It is listed only if the unit's user cannot read the file.
 pub const READABLE: &str = "readable";
 
+/// A configuration file that only root can read. A host that lists those has a version in its [`SEARCH`] item.
+pub const ROOT_ONLY: &str = "root-only";
+
 /// A directory with one version for all files below it, which are not listed.
 pub const BULK: &str = "bulk";
 
@@ -67,7 +70,7 @@ struct List<'a> {
 
 impl<'a> List<'a> {
     fn of(all: &'a [ComparedItem]) -> List<'a> {
-        let files = all.iter().filter(|it| ![TREE, READABLE, DATA, BULK].contains(&&*it.kind));
+        let files = all.iter().filter(|it| ![TREE, READABLE, DATA, BULK, ROOT_ONLY].contains(&&*it.kind));
         List {
             items: all.iter().map(|it| ((&*it.kind, &*it.subject), it)).collect(),
             paths: files.map(|it| (&*it.subject, !it.missing)).collect(),
@@ -177,7 +180,9 @@ pub fn compare(own: &[ComparedItem], active: &[ComparedItem], node: &str) -> Vec
     let is_content = |it: &&ComparedItem| [CONFIG, CERTIFICATE, GENERATED].contains(&&*it.kind);
     let absent =
         |kind: &str, path: &str| missing(if kind == GENERATED { CONFIG } else { kind }, path, Impact::Doubt);
-    for other in active.iter().filter(|it| !it.missing && !["", SEARCH, DATA, BULK].contains(&&*it.kind)) {
+    for other in
+        active.iter().filter(|it| !it.missing && !["", SEARCH, DATA, BULK, ROOT_ONLY].contains(&&*it.kind))
+    {
         let (kind, path) = (&*other.kind, &*other.subject);
         found.extend(match here.get(kind, path) {
             Some(it) if is_same(&it.versions, &other.versions) => None,
@@ -212,6 +217,18 @@ pub fn compare(own: &[ComparedItem], active: &[ComparedItem], node: &str) -> Vec
         own.iter().filter(|it| it.kind == READABLE && there.get(READABLE, &it.subject).is_none());
     let unreadable = unreadable.filter(|it| there.paths.get(&*it.subject) == Some(&true));
     found.extend(unreadable.map(|it| missing(READABLE, &it.subject, Impact::Doubt)));
+    // a server may give up root by itself before it reads the file, as BIND does
+    let lists_root_only = there.get(SEARCH, "").is_some_and(|it| !it.versions.is_empty());
+    for it in own.iter().filter(|it| it.kind == ROOT_ONLY && lists_root_only) {
+        let is_named = here.get(READABLE, &it.subject).is_some();
+        if there.paths.get(&*it.subject) == Some(&true)
+            && there.get(ROOT_ONLY, &it.subject).is_none()
+            && !is_named
+        {
+            let text = "can be read only by root, unlike that";
+            found.insert(HostIssue { kind: OWNER.to_owned(), ..issue(it, text, restore) });
+        }
+    }
     found.extend(bulk_differences(&here, &there, node));
     Vec::from_iter(found)
 }
@@ -288,6 +305,14 @@ mod tests {
         assert_eq!(found("search:: tree:/a: config:/a/b/x:1", large), differs);
         assert_eq!(found(large, "search:: tree:/a: config:/a/b/x:1"), differs);
         assert!(found("search::- tree:/a: config:/a/b/x:1", large).contains("were not compared"));
+    }
+
+    #[test]
+    fn a_file_that_only_root_can_read_is_named_if_the_active_node_differs() {
+        let (closed, open) = ("search::1 config:/a:1 root-only:/a:", "search::1 config:/a:1");
+        assert_eq!(found(closed, open), "/a can be read only by root, unlike that on n1");
+        assert_eq!(found(closed, closed) + &found(open, closed), "");
+        assert_eq!(found(closed, "search:: config:/a:1"), "", "release 0.6.0 does not say");
     }
 
     #[test]

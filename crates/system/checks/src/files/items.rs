@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use api::ComparedItem;
 use platform::users::Users;
 use view::health::files::{
-    BULK, CERTIFICATE, CONFIG, DATA, DIRECTORY, FILE, GENERATED, OWNER, READABLE, SEARCH, TREE,
+    BULK, CERTIFICATE, CONFIG, DATA, DIRECTORY, FILE, GENERATED, OWNER, READABLE, ROOT_ONLY, SEARCH, TREE,
 };
 
 use super::{Files, Role, Seeds, bulk, search};
@@ -68,7 +68,7 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
         users.name(data.uid()).map_or_else(|| data.uid().to_string(), str::to_owned)
     };
     let changed = |data: &std::fs::Metadata| data.ctime() * 1000 + data.ctime_nsec() / 1_000_000;
-    report.items.push((item(SEARCH, Path::new(""), files.is_cut_short), Vec::new()));
+    report.items.push((item(SEARCH, Path::new(""), files.is_cut_short), vec![digest(ROOT_ONLY.as_bytes())]));
     let large = bulk::directories(files.entries.keys());
     for tree in files.trees.iter().filter(|it| !it.starts_with("/etc/systemd")) {
         let found = tree.metadata().ok();
@@ -148,6 +148,9 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
                 vec![digest(format!("{} {group:?}", owner(data)).as_bytes())],
             ));
         }
+        if found.as_ref().is_some_and(|(_, data)| entry.role == Role::Config && is_root_only(data)) {
+            report.items.push((item(ROOT_ONLY, path, false), Vec::new()));
+        }
         report.items.push((item(kind, path, found.is_none()), digests));
     }
     sum_up(&mut report.items, &large);
@@ -155,6 +158,10 @@ pub(super) fn of_files(host: &Host, files: &Files, user: Option<&str>, data: &BT
     report.digest = hex::encode(digest(&contents));
     report.settings = hex::encode(digest(&settings));
     report
+}
+
+fn is_root_only(file: &std::fs::Metadata) -> bool {
+    file.uid() == 0 && file.mode() & 0o004 == 0 && (file.gid() == 0 || file.mode() & 0o040 == 0)
 }
 
 /// Replaces the items below each of the `large` directories with one item.
