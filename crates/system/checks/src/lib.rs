@@ -228,7 +228,9 @@ pub async fn run(input: Input) -> Result<Output, String> {
         let owners = Vec::from_iter(found.items.extract_if(.., |it| it.0.kind == IssueKind::UserIds.name()));
         let mut stable = found.clone();
         stable.items.iter_mut().for_each(|(_, digests)| digests.truncate(config::STABLE_DIGESTS));
-        let state = format!("{}{stable:?}{}{}", it.definition, files.digest, files.directories);
+        let unbound = files.issues.iter().filter(|it| it.is(IssueKind::ListenAddress));
+        let unbound = String::from_iter(unbound.map(|it| &*it.subject));
+        let state = format!("{}{stable:?}{}{}{unbound}", it.definition, files.digest, files.directories);
         let fingerprint = format!("{FINGERPRINT_VERSION}{}", hex::encode(config::digest(state.as_bytes())));
         found.issues.extend(risks);
         found.items.extend(owners);

@@ -14,12 +14,15 @@ is_served_within() { PATIENCE=$1 await is_served &>/dev/null || is_served; }
 next_edition() { expect edition $(($1 + 1)); echo $(($1 + 1)); }
 
 # at_terminal LINE: types it, and agrees to its questions.
-at_terminal() { script -qec "$1" /dev/null <<<$'y\ny\ny'; }
+at_terminal() { timeout 180 script -qec "$1" /dev/null <<<$'y\ny\ny'; }
 
 sync() { systole service sync "$SERVICE" --approve; }
 refused_sync() { not sync; }
 reload() { systemctl reload "$UNIT"; }
 service_test() { systole service test "$SERVICE" -y; }
+restart() { systole service restart "$SERVICE" -y; }
+stop() { systole service stop "$SERVICE" -y; }
+start() { systole service start "$SERVICE" -y; }
 roll() { systole roll -y; }
 
 # shellcheck disable=SC2086
@@ -41,6 +44,7 @@ pcs_maintenance() { pcs property set maintenance-mode=true; }
 pcs_unmanage() { pcs resource unmanage "$SERVICE"; }
 pcs_disable_fencing() { pcs stonith disable "fence-$HOSTNAME"; }
 pcs_stop_cluster() { pcs cluster stop --force; }
+pcs_start_cluster() { pcs cluster start --wait; settle; }
 
 # Only a cleanup that names a resource ends the warning of its failed start.
 clean_up() {

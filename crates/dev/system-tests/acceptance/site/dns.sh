@@ -35,4 +35,4 @@ typo() { keep $CONFIG; echo 'www AAAA fd00:20:::80' >>$CONFIG; }
 
 # Configuration management with a strict umask.
 deploy_as_root() { chown root:root $CONFIG; chmod 600 $CONFIG; }
-undo_deploy_as_root() { chmod 644 $CONFIG; }
+undo_deploy_as_root() { chmod 644 $CONFIG; systemctl try-reload-or-restart $UNIT; }

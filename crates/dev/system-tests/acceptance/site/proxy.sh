@@ -34,7 +34,16 @@ undo_wrong_bind() { restore $CONFIG; }
 bind_active_address() { keep $CONFIG; echo "    bind $(address "$(crm_resource -Q --locate -r haproxy)"):8404" >>$CONFIG; }
 undo_bind_active_address() { restore $CONFIG; }
 
-pcs_delete_address() { pcs resource delete https-address; }
-undo_pcs_delete_address() {
-    pcs resource create https-address ocf:heartbeat:IPaddr2 ip=10.20.0.121 cidr_netmask=24 --group haproxy-group --before haproxy
-}
+# An edit that nobody has reloaded or synced yet.
+draft() { keep $CONFIG; echo '    http-response set-header Draft yes' >>$CONFIG; }
+undo_draft() { restore $CONFIG; }
+
+hook() { systole service sync haproxy --certificates </dev/null; }
+
+# The renewal writes a certificate without its key.
+renew_badly() { keep /etc/ssl/private/site.pem; cat "$SHARED/expected-certificate" >/etc/ssl/private/site.pem; }
+undo_renew_badly() { restore /etc/ssl/private/site.pem; }
+refused_hook() { not hook; }
+
+pcs_delete_address() { pcs resource delete haproxy-address2; }
+undo_pcs_delete_address() { systole service address haproxy --add 10.20.0.121 -y || pcs resource cleanup haproxy; }

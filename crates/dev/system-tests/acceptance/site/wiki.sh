@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2016
 # The client must get the edition from the wiki's settings, a page and a setting from its database, and each uploaded file.
 SERVICE=wiki UNIT=nginx PACKAGES='nginx php8.2-fpm mediawiki postgresql-15' CONFIG=/etc/php/8.2/fpm/pool.d/www.conf
-SETTINGS=/etc/mediawiki/LocalSettings.php DATABASE=/etc/postgresql/15/main
+SITE=/etc/nginx/sites-available/default SETTINGS=/etc/mediawiki/LocalSettings.php DATABASE=/etc/postgresql/15/main
 
 write_configuration() {
     expect edition 1
@@ -23,6 +23,8 @@ is_served() {
 write_page() { expect page "note $RANDOM"; expected page | as_user www-data php /usr/share/mediawiki/maintenance/edit.php Notes; }
 edit() { sed -i -E "s/Edition [0-9]+/Edition $(next_edition "$(grep -oP 'Edition \K\d+' $SETTINGS)")/" $SETTINGS; }
 typo() { keep $CONFIG; sed -i 's/^pm.max_children/pm.max_chlidren/' $CONFIG; }
+wrong_root() { keep $SITE; sed -i 's,/var/lib/mediawiki,/var/lib/mediawki,' $SITE; }
+undo_wrong_root() { restore $SITE; }
 
 upload() { expect upload "plan $RANDOM"; expected upload | as_user www-data tee /var/lib/mediawiki/images/plan.txt; }
 undo_upload() { rm -f /var/lib/mediawiki/images/plan.txt "$SHARED/expected-upload"; }

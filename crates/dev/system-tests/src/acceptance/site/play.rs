@@ -77,8 +77,9 @@ pub fn play(
     Ok(player.grades)
 }
 
+/// The field is only about the services that run.
 fn can_fail_over(status: &Value) -> bool {
-    status["can_fail_over"] == true
+    status["can_fail_over"] == true && status["critical"] == false
 }
 
 impl Player<'_, '_> {

@@ -38,7 +38,7 @@ pub fn commands(advice: &str, nodes: &[String]) -> Vec<Command> {
         let rest = text.trim_start().strip_prefix("on ")?;
         nodes.iter().find(|it| rest.starts_with(*it)).cloned()
     };
-    let is_command = |text: &str| PROGRAMS.iter().any(|it| text.starts_with(it));
+    let is_command = |text: &str| PROGRAMS.iter().any(|it| text.starts_with(it)) && !text.contains("--follow");
     let host = host_in(advice);
     let rest = advice.split_once(": ").filter(|_| host.is_some()).map_or(advice, |it| it.1);
     if is_command(rest) {
