@@ -1,6 +1,6 @@
 //! The part of `systole service add` that watches a gateway.
 
-use change::services::{Kind, Services};
+use change::services::{Kind, Part, Services};
 use change::{Change, Configuration};
 use cib::client_link::GATEWAY_PREFIX;
 
@@ -29,7 +29,15 @@ impl Gateway {
         }
         let (mut clone, rule) = wizards::gateway_parts(address, host);
         let services = Services::of(configuration);
-        if let Some(ping) = services.find(address).and_then(|it| it.parts_of(Kind::Gateway).next()) {
+        let attribute = format!("{GATEWAY_PREFIX}{address}");
+        let sets_attribute = |part: &&Part| {
+            let name = configuration.resource(&part.id).and_then(|it| configuration.parameter(it, "name"));
+            name.is_some_and(|it| it == attribute)
+        };
+        // a run that was interrupted before it added the address has left a ping that belongs to no service
+        let unattached = || services.iter().flat_map(|it| &it.parts).find(sets_attribute);
+        let attached = services.find(address).and_then(|it| it.parts_of(Kind::Gateway).next());
+        if let Some(ping) = attached.or_else(unattached) {
             let id = &ping.id;
             let known = ping.value.as_deref().unwrap_or_default();
             if known != host {
