@@ -17,6 +17,7 @@ next_edition() { expect edition $(($1 + 1)); echo $(($1 + 1)); }
 at_terminal() { timeout 180 script -qec "$1" /dev/null <<<$'y\ny\ny'; }
 
 sync() { systole service sync "$SERVICE" --approve; }
+overwrite() { systole service sync "$SERVICE" --overwrite-newer; }
 refused_sync() { not sync; }
 reload() { systemctl reload "$UNIT"; }
 service_test() { systole service test "$SERVICE" -y; }

@@ -31,6 +31,8 @@ typo() { keep $CONFIG; sed -i s/http-request/http-requets/ $CONFIG; }
 # haproxy's own test accepts both, and its reload does not say whether it has worked.
 wrong_bind() { keep $CONFIG; echo '    bind 10.20.0.210:8080' >>$CONFIG; }
 undo_wrong_bind() { restore $CONFIG; }
+sync_wrong_bind() { wrong_bind; sync | grep 'listens on 10.20.0.210'; }
+undo_sync_wrong_bind() { undo_wrong_bind; sync; }
 bind_active_address() { keep $CONFIG; echo "    bind $(address "$(crm_resource -Q --locate -r haproxy)"):8404" >>$CONFIG; }
 undo_bind_active_address() { restore $CONFIG; }
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use api::ComparedItem;
-use view::health::files::{CONFIG, TREE};
+use api::{ComparedItem, IssueKind};
+use view::health::files::{CONFIG, TREE, UPLOADS};
 
 use super::{MAX_BYTES, Seeds, items, policy, search};
 use crate::host::Host;
@@ -32,8 +32,14 @@ pub fn of_units(
     let mut found: BTreeMap<(String, String), Item> = BTreeMap::new();
     for unit in units {
         let seeds = Seeds { unit: Some(unit.clone()), ..Seeds::default() };
-        for (item, digests) in items::report(&host, &seeds).items.into_iter().chain(unit_files(&host, &seeds))
-        {
+        let report = items::report(&host, &seeds);
+        let uploads = report.issues.into_iter().filter(|it| it.is(IssueKind::LocalData)).map(|it| {
+            (
+                ComparedItem { kind: UPLOADS.to_owned(), subject: it.subject, ..ComparedItem::default() },
+                Vec::new(),
+            )
+        });
+        for (item, digests) in report.items.into_iter().chain(uploads).chain(unit_files(&host, &seeds)) {
             let is_missing = item.missing;
             let key = (item.kind.clone(), item.subject.clone());
             // one search that was cut short makes the whole list incomplete

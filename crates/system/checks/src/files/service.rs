@@ -204,7 +204,12 @@ impl Service {
 
     /// Runs the configuration tests. A test that was skipped or is unknown gives an issue of the lowest impact.
     pub async fn test(&self) -> Vec<HostIssue> {
-        let mut found = Vec::new();
+        // they only warn, because the service may not read that file
+        let unbound = self.files.issues.iter().filter(|it| !self.accepted.contains(&it.key()));
+        let mut found = Vec::from_iter(
+            unbound
+                .map(|it| note(IssueKind::ListenAddress, &it.subject, format!("warning: {}", it.text), "")),
+        );
         for (id, call) in &self.resources {
             found.extend(crate::active::issues(id, call).await);
         }

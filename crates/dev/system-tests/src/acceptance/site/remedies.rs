@@ -32,13 +32,18 @@ pub fn advice(status: &Value) -> Vec<String> {
 }
 
 /// The advice itself if it is a command, or else the commands that it quotes. `on NODE` after a command, or before the whole
-/// advice, says where.
+/// advice, says where. So does `start NODE: COMMAND there`.
 pub fn commands(advice: &str, nodes: &[String]) -> Vec<Command> {
     let host_in = |text: &str| {
         let rest = text.trim_start().strip_prefix("on ")?;
         nodes.iter().find(|it| rest.starts_with(*it)).cloned()
     };
-    let is_command = |text: &str| PROGRAMS.iter().any(|it| text.starts_with(it)) && !text.contains("--follow");
+    let is_command =
+        |text: &str| PROGRAMS.iter().any(|it| text.starts_with(it)) && !text.contains("--follow");
+    if let Some((node, line)) = advice.strip_prefix("start ").and_then(|it| it.split_once(": ")) {
+        let line = line.split(" there").next().unwrap_or(line).to_owned();
+        return vec![Command { host: Some(node.to_owned()), line }];
+    }
     let host = host_in(advice);
     let rest = advice.split_once(": ").filter(|_| host.is_some()).map_or(advice, |it| it.1);
     if is_command(rest) {
@@ -73,6 +78,7 @@ mod tests {
             ),
             ["n2$ systole verify a", "n1$ systole service sync a"]
         );
+        assert_eq!(found("start n2: systemctl start systole there"), ["n2$ systemctl start systole"]);
         assert!(found("on n2: correct the option 'bind'").is_empty());
     }
 }

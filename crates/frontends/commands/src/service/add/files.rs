@@ -1,6 +1,6 @@
 //! Compares the files of a new service between the hosts, before anything is changed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::ComparedItem;
 use client::Client;
@@ -18,6 +18,8 @@ pub(super) struct Comparison {
     differences: Vec<String>,
     /// Why files were not compared.
     gaps: Vec<String>,
+    /// The directories in which a web application keeps uploads, on any host.
+    pub uploads: BTreeSet<String>,
 }
 
 impl Comparison {
@@ -38,7 +40,10 @@ impl Comparison {
         for Reply { node, outcome } in replies {
             match outcome {
                 Ok(Outcome::Files(items)) => {
-                    lists.insert(node, items.into_iter().map(|(item, _)| item).collect());
+                    let mut items = Vec::from_iter(items.into_iter().map(|(item, _)| item));
+                    let uploads = items.extract_if(.., |it| it.kind == view::health::files::UPLOADS);
+                    comparison.uploads.extend(uploads.map(|it| it.subject));
+                    lists.insert(node, items);
                 }
                 Err(reason) => {
                     comparison.gaps.push(format!("The files on {node} were not compared: {reason}"))
