@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
 
+use commands::steps::Mode;
 use commands::{Problem, exit};
 use host::sync::{Failure, Flags, Sender, Voice};
 
@@ -112,15 +113,13 @@ impl Sync {
         let mut sender =
             Sender::open(&host::Places::system(), self.name.clone(), flags, &Terminal).map_err(failed)?;
         sender.warnings.iter().for_each(|it| eprintln!("Warning: {}", commands::plain(it)));
-        self.get_approval(&mut sender, flags.dry_run)?;
+        let mode = Mode { dry_run: flags.dry_run, yes: self.approve };
+        self.get_approval(&mut sender, mode)?;
         if !flags.dry_run {
             crate::signals::note().map_err(failed)?;
         }
         let what = Sender::title(&self.name, self.certificates);
-        match flags.dry_run {
-            true => println!("Nothing was done. This is what would happen to {what}:"),
-            false => println!("Copying {what}:"),
-        }
+        mode.print_heading(&format!("Copying {what}:"));
         sender.run(flags, &Terminal).map_err(failed)?;
         match sender.gaps() {
             gaps if gaps.is_empty() => Ok(()),
@@ -128,22 +127,21 @@ impl Sync {
         }
     }
 
-    fn get_approval(&self, sender: &mut Sender, is_dry_run: bool) -> Result<(), Problem> {
+    fn get_approval(&self, sender: &mut Sender, mode: Mode) -> Result<(), Problem> {
         let new = sender.unapproved();
         if new.is_empty() {
             return Ok(());
         }
-        let title = if self.approve && !is_dry_run {
+        let title = if self.approve && !mode.dry_run {
             "Approving these paths"
         } else {
             "These paths need your approval"
         };
-        print!("{title}:\n{}", listed(&new, sender.trees(), is_dry_run));
-        let asks = io::stdin().is_terminal() && io::stderr().is_terminal();
-        if self.approve || is_dry_run {
+        print!("{title}:\n{}", listed(&new, sender.trees(), mode.dry_run));
+        if self.approve || mode.dry_run {
             sender.approve();
-        } else if asks {
-            if !crate::trial::agrees("Copy them, now and in later runs?") {
+        } else if mode.asks() && io::stderr().is_terminal() {
+            if !mode.accepts("Copy them, now and in later runs?") {
                 return Err(Problem::new(
                     exit::ERROR,
                     "not approved: nothing was changed; 'systole service files --exclude' leaves paths out",

@@ -107,7 +107,7 @@ impl Memory {
                 Some("was deleted there since the last sync: delete it here too, or use --overwrite-newer")
             }
             (Some(_), ..) => Some(
-                "was changed there since the last sync: sync from that host, or merge its change here and use --overwrite-newer",
+                "was changed there since the last sync: merge that change into the file here, unless it has it already, and use --overwrite-newer",
             ),
             (None, Some(_), Some(_)) if self.services.contains(subject.as_deref().unwrap_or_default()) => {
                 Some("is different there, and no sync has copied it yet: --overwrite-newer replaces it")
