@@ -189,7 +189,7 @@ pub fn plan_with_members(
     let mounts = Vec::from_iter(group.iter().filter_map(|it| platform::unit::mount_point(&it.service.name)));
     let uploads = Vec::from_iter(plan.files.iter().flat_map(|it| it.uploads.clone()));
     let data = std::collections::BTreeSet::from_iter(
-        group.iter().flat_map(|it| it.service.all(|it| &it.local_data)).chain(&uploads),
+        group.iter().flat_map(|it| it.service.all(|it| &it.local_data)).chain(uploads),
     );
     for directory in data.iter().filter(|it| mounts.iter().all(|mount| !Path::new(it).starts_with(mount))) {
         plan.note_data(configuration, directory);
