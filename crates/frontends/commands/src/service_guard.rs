@@ -79,12 +79,13 @@ impl Trial {
 /// Tries a check before it is configured, and gives the warnings. `new_address`: the service's, if it is not configured yet.
 ///
 /// # Errors
-/// It asks another machine. Without `force` also: it fails on every running copy, or a node is too old.
+/// It asks another machine. Without `force` also: it fails on every running copy or on the one that is `kept_on` a node, or a node is too old.
 pub fn try_check(
     watch: &mut Watch<'_>,
     unit: &str,
     check: &Check,
     new_addresses: &[IpAddr],
+    kept_on: Option<&String>,
     force: bool,
 ) -> Result<Vec<String>, Problem> {
     let (mut tried, floating) =
@@ -101,6 +102,15 @@ pub fn try_check(
         }
     }
     let Trial { passed, failures, mut warnings } = Trial::run(watch, unit, &tried)?;
+    if let Some(node) = kept_on.filter(|it| !force && !passed.is_empty() && !passed.contains(it)) {
+        let text = format!(
+            "the check {tried} passes on {}, but not on {node}, whose copy would be kept",
+            passed.join(", ")
+        );
+        let lines = [vec![text], failures, warnings].concat();
+        return Err(Problem::new(exit::ERROR, lines.join("\n"))
+            .followed_by("Repair that copy, or name another node with --node. --force goes on anyway."));
+    }
     match (passed.is_empty(), failures.is_empty()) {
         (true, false) if !force => {
             return Err(

@@ -157,7 +157,7 @@ fn check(watch: &mut Watch<'_>, arguments: &SetCheck) -> Result<(), Problem> {
     let unit = &unit;
     let value = match &arguments.check {
         Some(check) => {
-            let tried = try_check(watch, &unit.unit, check, &[], arguments.force);
+            let tried = try_check(watch, &unit.unit, check, &[], None, arguments.force);
             warn(tried.map_err(|it| it.followed_by("Nothing was changed."))?);
             check.to_string()
         }

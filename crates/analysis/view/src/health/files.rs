@@ -29,8 +29,8 @@ pub const READABLE: &str = "readable";
 /// A configuration file that only root can read. A host that lists those has a version in its [`SEARCH`] item.
 pub const ROOT_ONLY: &str = "root-only";
 
-/// A directory with the uploads of a web application. Only the list for `systole service add` has these.
-pub const UPLOADS: &str = "uploads";
+/// A directory with users' data, such as uploads. Only the list for `systole service add` has these.
+pub const LOCAL_DATA: &str = "local-data";
 
 /// A directory with one version for all files below it, which are not listed.
 pub const BULK: &str = "bulk";

@@ -187,9 +187,9 @@ pub fn plan_with_members(
         plan.compare_files(client, &group, &request.nodes)?;
     }
     let mounts = Vec::from_iter(group.iter().filter_map(|it| platform::unit::mount_point(&it.service.name)));
-    let uploads = Vec::from_iter(plan.files.iter().flat_map(|it| it.uploads.clone()));
+    let searched = Vec::from_iter(plan.files.iter().flat_map(|it| it.local_data.clone()));
     let data = std::collections::BTreeSet::from_iter(
-        group.iter().flat_map(|it| it.service.all(|it| &it.local_data)).chain(uploads),
+        group.iter().flat_map(|it| it.service.all(|it| &it.local_data)).chain(searched),
     );
     for directory in data.iter().filter(|it| mounts.iter().all(|mount| !Path::new(it).starts_with(mount))) {
         plan.note_data(configuration, directory);
@@ -464,7 +464,7 @@ impl Plan {
         match &self.check {
             Some(check) => {
                 let unit = self.absent_member.as_ref().unwrap_or(&self.unit);
-                service_guard::try_check(watch, unit, check, &self.ips, self.force)
+                service_guard::try_check(watch, unit, check, &self.ips, self.running_on.as_ref(), self.force)
             }
             None if self.changes_configuration() => service_guard::too_old(watch).map(Vec::from_iter),
             None => Ok(Vec::new()),

@@ -34,6 +34,9 @@ pub struct Sync {
     /// Also replace files that were changed on another host, or by a sync that this host has missed
     #[arg(long)]
     overwrite_newer: bool,
+    /// Copy and test the files, but leave the running service alone
+    #[arg(long)]
+    no_reload: bool,
     /// Let the other hosts keep the lines of this file that the command has asked about
     #[arg(long, value_name = "FILE")]
     keep_lines: Vec<PathBuf>,
@@ -91,6 +94,7 @@ impl Sync {
             overwrite_newer: self.overwrite_newer,
             dry_run: self.dry_run || self.diff,
             diff: self.diff,
+            no_reload: self.no_reload,
             only_certificates: self.certificates,
             keep_lines: self.keep_lines.clone(),
             replace_lines: self.replace_lines.clone(),

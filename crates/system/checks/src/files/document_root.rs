@@ -55,12 +55,12 @@ pub(super) fn is_writable(directory: &Metadata, users: &Users) -> bool {
     is_owner || directory.mode() & 0o020 != 0 && is_member() || directory.mode() & 0o002 != 0
 }
 
-/// Whether a writable directory has data that users would miss. If the whole root is writable, only the name can tell.
-pub(super) fn has_uploads(directory: &Path, is_root_writable: bool) -> bool {
+/// Whether a writable directory has data that users would miss. If it may as well have an application's code, only its name can tell.
+pub(super) fn has_uploads(directory: &Path, may_be_code: bool) -> bool {
     let name = policy::name(directory);
     let has_content = || directory.read_dir().is_ok_and(|mut it| it.next().is_some());
     UPLOADS.contains(&name)
-        || !is_root_writable && !DISPOSABLE.contains(&name) && !name.starts_with('.') && has_content()
+        || !may_be_code && !DISPOSABLE.contains(&name) && !name.starts_with('.') && has_content()
 }
 
 #[cfg(test)]

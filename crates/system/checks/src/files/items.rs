@@ -48,8 +48,9 @@ pub(crate) fn report(host: &Host, seeds: &Seeds) -> Report {
     let mut report = of_files(host, &files, user, &seeds.data);
     report.issues.clone_from(&files.issues);
     let name = seeds.unit.as_deref().unwrap_or_default().trim_end_matches(".service");
-    let uploads = files.uploads.iter().map(|it| view::health::hosts::local_data(name, &it.to_string_lossy()));
-    report.issues.extend(uploads.filter(|_| unit.is_some()));
+    let local_data =
+        files.local_data.iter().map(|it| view::health::hosts::local_data(name, &it.to_string_lossy()));
+    report.issues.extend(local_data.filter(|_| unit.is_some()));
     let own_root = unit.as_ref().and_then(search::own_root).and_then(|it| report.untested.take(&it));
     report.gap =
         own_root.map(|text| (text, "keep that directory equal on all hosts, and accept this finding"));

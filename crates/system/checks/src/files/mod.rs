@@ -75,8 +75,8 @@ pub struct Files {
     pub data_elsewhere: BTreeSet<PathBuf>,
     /// The files that the running service writes.
     pub written: BTreeSet<PathBuf>,
-    /// The directories on a local disk in which a web application keeps what its users upload.
-    pub uploads: BTreeSet<PathBuf>,
+    /// The directories on a local disk that its files lead to, and that seem to have its users' data, such as uploads or mail.
+    pub local_data: BTreeSet<PathBuf>,
     /// What the content of the files shows.
     pub issues: BTreeSet<api::HostIssue>,
     /// What was left out, a sentence each.

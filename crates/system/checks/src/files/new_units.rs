@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use api::{ComparedItem, IssueKind};
-use view::health::files::{CONFIG, TREE, UPLOADS};
+use view::health::files::{CONFIG, LOCAL_DATA, TREE};
 
 use super::{MAX_BYTES, Seeds, items, policy, search};
 use crate::host::Host;
@@ -33,13 +33,13 @@ pub fn of_units(
     for unit in units {
         let seeds = Seeds { unit: Some(unit.clone()), ..Seeds::default() };
         let report = items::report(&host, &seeds);
-        let uploads = report.issues.into_iter().filter(|it| it.is(IssueKind::LocalData)).map(|it| {
+        let local_data = report.issues.into_iter().filter(|it| it.is(IssueKind::LocalData)).map(|it| {
             (
-                ComparedItem { kind: UPLOADS.to_owned(), subject: it.subject, ..ComparedItem::default() },
+                ComparedItem { kind: LOCAL_DATA.to_owned(), subject: it.subject, ..ComparedItem::default() },
                 Vec::new(),
             )
         });
-        for (item, digests) in report.items.into_iter().chain(uploads).chain(unit_files(&host, &seeds)) {
+        for (item, digests) in report.items.into_iter().chain(local_data).chain(unit_files(&host, &seeds)) {
             let is_missing = item.missing;
             let key = (item.kind.clone(), item.subject.clone());
             // one search that was cut short makes the whole list incomplete

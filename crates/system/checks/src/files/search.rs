@@ -1,6 +1,7 @@
 //! The search itself. All calls block.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
@@ -39,6 +40,8 @@ struct Search<'a> {
     /// What its start creates.
     prepared: Vec<PathBuf>,
     open: VecDeque<(PathBuf, Origin)>,
+    /// The paths that the unit itself names.
+    mentioned: BTreeSet<PathBuf>,
     /// The document roots that were followed.
     roots: BTreeSet<PathBuf>,
     listed: usize,
@@ -54,6 +57,7 @@ pub(super) fn run(host: &Host, seeds: &Seeds, unit: Option<&Unit>) -> Files {
         mounts: fs::read_to_string("/proc/self/mounts").unwrap_or_default(),
         prepared: Vec::new(),
         open: seeds.added.iter().map(|it| (it.into(), Origin::Own)).collect(),
+        mentioned: BTreeSet::new(),
         roots: BTreeSet::new(),
         listed: 0,
         read: 0,
@@ -122,6 +126,7 @@ impl Search<'_> {
         self.open.extend(of_instance.unwrap_or(places).into_iter().map(|it| (it, Origin::Own)));
         self.open.extend(unit.environment_files().into_iter().map(|it| (it.0.into(), Origin::Own)));
         for path in unit.mentioned_paths().iter().map(|it| PathBuf::from_iter(Path::new(it))) {
+            self.mentioned.insert(path.clone());
             let is_setting = ending(&path) == "json" && policy::ban(&path, false).is_none();
             self.open.push_back((path, if is_setting { Origin::Own } else { Origin::Named }));
         }
@@ -349,7 +354,7 @@ impl Search<'_> {
                 && document_root::has_uploads(&target, is_root_writable)
                 && self.place(&target).is_some()
             {
-                self.files.uploads.insert(target);
+                self.files.local_data.insert(target);
             }
         }
     }
@@ -362,6 +367,10 @@ impl Search<'_> {
             self.files
                 .untested
                 .insert(format!("{} {reason}, and is neither compared nor copied", path.display()));
+        }
+        if matches!(place, Place::Here(_, data) if self.seems_to_be_data(path, data)) {
+            self.files.local_data.retain(|it| !it.starts_with(path));
+            self.files.local_data.insert(path.to_owned());
         }
         let last_word = name(path).rsplit(['.', '_', '-']).next().unwrap_or_default();
         // a plain 'log' is usually a directory
@@ -378,6 +387,20 @@ impl Search<'_> {
         {
             self.add(path, Role::Other);
         }
+    }
+
+    /// As with `mail_location = maildir:/srv/vmail/%u`. The unit's own check judges the paths that the unit names, and those below
+    /// `/var/lib` and `/var/spool`.
+    fn seems_to_be_data(&self, path: &Path, data: &fs::Metadata) -> bool {
+        let judged = self.judged(path);
+        let is_known = self.roots.iter().chain(&self.files.local_data).any(|it| path.starts_with(it));
+        data.is_dir()
+            && (data.uid() != 0 || data.gid() != 0 && data.mode() & 0o020 != 0)
+            && !is_known
+            && !self.mentioned.contains(path)
+            && !policy::is_state(&judged)
+            && !["/etc", "/usr", "/home"].iter().any(|it| judged.starts_with(it))
+            && document_root::has_uploads(path, ["/opt", "/var/www"].iter().any(|it| judged.starts_with(it)))
     }
 
     fn require_directory(&mut self, path: &Path) {

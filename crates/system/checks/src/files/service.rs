@@ -159,7 +159,7 @@ impl Service {
         own.data.extend(files.data);
         own.data_elsewhere.extend(files.data_elsewhere);
         own.written.extend(files.written);
-        own.uploads.extend(files.uploads);
+        own.local_data.extend(files.local_data);
         own.issues.extend(files.issues);
         own.untested.extend(files.untested);
         own.skipped.extend(files.skipped);

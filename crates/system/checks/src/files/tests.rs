@@ -153,5 +153,5 @@ fn a_document_root_leads_to_the_settings_and_uploads_of_its_application() {
     let copied = files.entries.iter().filter(|(_, it)| it.role.is_copied()).map(|(path, _)| path.clone());
     let settings = ["etc/elsewhere/db.php", "etc/web/site", "etc/wiki/local.php", "srv/blog/wp-config.php"];
     assert_eq!(Vec::from_iter(copied), settings.map(at));
-    assert_eq!(files.uploads, ["srv/blog/wp-content", "var/lib/wiki/attic"].map(at).into());
+    assert_eq!(files.local_data, ["srv/blog/wp-content", "var/lib/wiki/attic"].map(at).into());
 }

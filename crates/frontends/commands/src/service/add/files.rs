@@ -18,8 +18,8 @@ pub(super) struct Comparison {
     differences: Vec<String>,
     /// Why files were not compared.
     gaps: Vec<String>,
-    /// The directories in which a web application keeps uploads, on any host.
-    pub uploads: BTreeSet<String>,
+    /// The directories with users' data, such as uploads, on any host.
+    pub local_data: BTreeSet<String>,
 }
 
 impl Comparison {
@@ -41,8 +41,8 @@ impl Comparison {
             match outcome {
                 Ok(Outcome::Files(items)) => {
                     let mut items = Vec::from_iter(items.into_iter().map(|(item, _)| item));
-                    let uploads = items.extract_if(.., |it| it.kind == view::health::files::UPLOADS);
-                    comparison.uploads.extend(uploads.map(|it| it.subject));
+                    let local_data = items.extract_if(.., |it| it.kind == view::health::files::LOCAL_DATA);
+                    comparison.local_data.extend(local_data.map(|it| it.subject));
                     lists.insert(node, items);
                 }
                 Err(reason) => {

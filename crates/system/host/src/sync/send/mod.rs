@@ -34,6 +34,7 @@ pub struct Flags {
     pub overwrite_newer: bool,
     pub dry_run: bool,
     pub diff: bool,
+    pub no_reload: bool,
     pub only_certificates: bool,
     /// The files in which the other hosts keep the lines that are in question, and those in which they get this host's.
     pub keep_lines: Vec<PathBuf>,
@@ -46,6 +47,7 @@ pub struct Sender {
     local: Local,
     subject: Subject,
     only_certificates: bool,
+    no_reload: bool,
     /// No other sync runs while this is open. A dry run has none.
     _turn: Option<std::fs::File>,
     service: Service,
@@ -138,6 +140,7 @@ impl Sender {
             local,
             subject,
             only_certificates: flags.only_certificates,
+            no_reload: flags.no_reload,
             _turn: turn,
             service,
             memory: Memory::load(places)?,

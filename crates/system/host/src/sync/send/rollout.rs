@@ -107,6 +107,14 @@ impl<'a> Rollout<'a> {
     fn reload(&mut self, node: &str) -> Result<(), String> {
         let Some(name) = self.sender.subject.clone() else { return Ok(()) };
         self.check_interrupt()?;
+        if self.sender.no_reload {
+            if self.sender.service.active_on.contains(node) {
+                self.voice.say(&format!(
+                    "{node}: {name} keeps its old configuration until 'systole service restart {name}'"
+                ));
+            }
+            return Ok(());
+        }
         let job = Job::Reload { subject: Some(name.clone()), tests_first: self.sender.only_certificates };
         let report = self.ask(node, job);
         let result = report.reloaded.unwrap_or(match () {
@@ -160,6 +168,12 @@ impl<'a> Rollout<'a> {
         }
         lines.push("This host keeps your edit.".to_owned());
         lines.extend(self.way_back());
+        if self.worst == Reloaded::Ended {
+            lines.push(
+                "If the files are right, and only the reload fails, use --no-reload and restart the service."
+                    .to_owned(),
+            );
+        }
         if !self.reloaded.is_empty() {
             lines.extend(self.sender.recover(before, &restored, self.worst == Reloaded::Ended, self.voice));
         }
