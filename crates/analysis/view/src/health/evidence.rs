@@ -104,9 +104,13 @@ impl Evidence {
             .then(|| Cause::Starting { resource: subject.id.clone() });
         let mut found =
             Vec::from_iter(self.transient.iter().cloned().chain(starting).map(crate::why::search::here));
+        let is_member = !run.model.nodes[lost].is_pacemaker_remote();
         let (lost, Some(by_node)) = (&*run.model.nodes[lost].name, self.against.get(&index)) else {
             return found;
         };
+        // without the active node's report, the others' files have nothing to be compared with
+        let of_lost = by_node.get(lost).filter(|_| is_member).into_iter().flatten();
+        found.extend(of_lost.filter(|it| matches!(it.cause, Cause::Unchecked { .. })).cloned());
         let fails = |node: &String| {
             by_node.get(node).is_some_and(|all| all.iter().any(|it| !it.cause.is_uncertain()))
         };

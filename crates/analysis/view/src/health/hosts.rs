@@ -224,6 +224,9 @@ impl Table {
                 BTreeSet::from_iter(subject.instances.iter().filter_map(|it| place(run, *it, false)));
             let reference =
                 serving.first().and_then(|node| Some((&*model.nodes[*node].name, report(*node).ok()?)));
+            // a sync of the service covers the units that were added with it
+            let owner = model.resources[subject.instances[0]].meta.get(change::unit_settings::PART_OF);
+            let owner = owner.map_or(&*subject.id, |it| &**it);
             let is_reported_by_all = |issue: &HostIssue| {
                 let hosts = subjects.hosts(index);
                 let mut all = hosts.iter().filter_map(|node| report(*node).ok());
@@ -267,11 +270,10 @@ impl Table {
                     let mut named = differences::of_items(&own.items, &other.items, name, accepts);
                     // only the files of units are searched for, and copied without further settings
                     if !other.files.is_empty() {
-                        files::advise_sync(&mut named.plain, &subject.id, name);
+                        files::advise_sync(&mut named.plain, owner, name);
                     }
                     issues.extend(named.plain);
-                    searched =
-                        [named.in_host_lines, files::differences(own, other, &subject.id, name)].concat();
+                    searched = [named.in_host_lines, files::differences(own, other, owner, name)].concat();
                     searched.retain(|it| issues.iter().all(|known| known.subject != it.subject));
                     issues.extend(searched.iter().cloned());
                     notes.extend(differences::of_packages(own, other, name));

@@ -294,6 +294,9 @@ fn a_service_is_untried_until_a_standby_has_started_its_configuration() {
         assert_eq!(health.untried == ["A"], is_untried, "{reports:?}");
         assert_eq!((health.level(), health.verdict()), (Level::Ok, checked(&[], 1).health().verdict()));
     }
+    let mut joined = added([same, same]);
+    joined.facts.hosts.as_mut().unwrap().hosts.remove(0);
+    assert_eq!(joined.health().can_fail_over(), None, "nothing was compared with the active node");
     let mut rebooting = added([same, same]);
     rebooting.facts.hosts.as_mut().unwrap().hosts.pop();
     assert!(rebooting.health().untried.is_empty());

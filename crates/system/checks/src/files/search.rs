@@ -352,6 +352,7 @@ impl Search<'_> {
             } else if data.is_dir()
                 && document_root::is_writable(&data, &users)
                 && document_root::has_uploads(&target, is_root_writable)
+                && !["/var/cache", "/var/log"].iter().any(|it| self.judged(&target).starts_with(it))
                 && self.place(&target).is_some()
             {
                 self.files.local_data.insert(target);

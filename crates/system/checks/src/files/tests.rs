@@ -133,14 +133,20 @@ fn a_document_root_leads_to_the_settings_and_uploads_of_its_application() {
         fs::write(at(name), text.replace('@', root.path().to_str().unwrap())).unwrap();
     };
     write("etc/web/site", "root @/usr/share/wiki;\nAlias /blog @/srv/blog\nroot @/mounted;");
-    let files = "etc/wiki/local.php etc/elsewhere/db.php usr/share/wiki/index.php var/lib/wiki/attic/page var/lib/wiki/cache/a \
+    let files = "etc/wiki/local.php etc/elsewhere/db.php usr/share/wiki/index.php var/lib/wiki/attic/page var/lib/wiki/cache/a var/log/wiki/errors \
         srv/blog/wp-config.php srv/blog/wp-config-sample.php srv/blog/index.php srv/blog/wp-admin/a srv/blog/wp-content/a mounted/config.php";
     files.split_whitespace().for_each(|it| write(it, ""));
     symlink(at("etc/elsewhere/db.php"), at("usr/share/wiki/db.php")).unwrap();
+    symlink(at("var/log/wiki"), at("usr/share/wiki/logs")).unwrap();
     symlink("/etc/shadow", at("srv/blog/config.php")).unwrap();
-    for name in
-        ["var/lib/wiki/attic", "var/lib/wiki/cache", "srv/blog", "srv/blog/wp-admin", "srv/blog/wp-content"]
-    {
+    for name in [
+        "var/lib/wiki/attic",
+        "var/lib/wiki/cache",
+        "var/log/wiki",
+        "srv/blog",
+        "srv/blog/wp-admin",
+        "srv/blog/wp-content",
+    ] {
         fs::set_permissions(at(name), std::os::unix::fs::PermissionsExt::from_mode(0o777)).unwrap();
     }
     let host = Host::new(&Input::default(), &Wanted { storage: [at("mounted")].into(), ..Wanted::default() });

@@ -133,8 +133,12 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
         // hundreds of remote nodes would all fetch each new configuration
         let least = Duration::from_secs(if checker.context.engine.is_some() { 0 } else { 5 });
         let has_order = |it: &Option<Due>| {
-            it.as_ref()
-                .is_some_and(|it| it.orders != due.orders || it.key != due.key || it.cleanups != due.cleanups)
+            it.as_ref().is_some_and(|it| {
+                it.orders != due.orders
+                    || it.key != due.key
+                    || it.cleanups != due.cleanups
+                    || it.stamp.joins != due.stamp.joins
+            })
         };
         let mut orders = dues.clone();
         let _ = timeout((began.elapsed() * REST).clamp(least, TICK), orders.wait_for(has_order)).await;

@@ -106,6 +106,9 @@ impl Memory {
             (Some(_), None, _) => {
                 Some("was deleted there since the last sync: delete it here too, or use --overwrite-newer")
             }
+            (Some(synced), _, Some(new)) if synced.digest == Some(new.digest()) => Some(
+                "was changed there, and this host has the version before that: run the sync on that node. --overwrite-newer would undo the change",
+            ),
             (Some(_), ..) => Some(
                 "was changed there since the last sync: merge that change into the file here, unless it has it already, and use --overwrite-newer",
             ),

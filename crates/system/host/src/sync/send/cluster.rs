@@ -154,7 +154,11 @@ impl Sender {
     }
 
     /// Whether the cluster has become idle in time. With `outdated`, the fail counts must first differ from those.
-    fn await_idle(&mut self, outdated: Option<&FailCounts>, voice: &dyn Voice) -> io::Result<bool> {
+    pub(super) fn await_idle(
+        &mut self,
+        outdated: Option<&FailCounts>,
+        voice: &dyn Voice,
+    ) -> io::Result<bool> {
         // a failure and a cleanup take a moment to start a transition
         const QUIET_POLLS: u32 = 4;
         let (began, mut quiet, mut has_said) = (Instant::now(), 0, false);

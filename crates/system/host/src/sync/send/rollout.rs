@@ -153,6 +153,10 @@ impl<'a> Rollout<'a> {
             }
             restored.insert(node.clone());
             if self.reloaded.contains(node) {
+                // a reload that ends the service again during its recovery would count as a failed start
+                if self.worst == Reloaded::Ended {
+                    let _ = self.sender.await_idle(Some(before), self.voice);
+                }
                 let job = Job::Reload { subject: self.sender.subject.clone(), tests_first: false };
                 let failure = self.ask(node, job).failure.map(|it| self.sender.local.masked(&it));
                 lines.extend(failure.map(|it| format!("With its old files on {node}, {it}.")));
