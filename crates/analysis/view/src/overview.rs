@@ -148,6 +148,8 @@ fn facts(health: &Health, status: &Status) -> impl Iterator<Item = String> {
     let others = &(&not_up | &unmonitored) | &stopped_databases;
     let blocked = &tops(&|it| matches!(it.failover, Readiness::Blocked(_))) - &others;
     let up = &(&tops(&Service::is_up) - &others) - &degraded;
+    let partly = &up & &tops(&|it| it.state == State::Disabled);
+    let (up, blocked) = (&up - &partly, &blocked - &partly);
     let is_ready = health.level() == Level::Ok && health.services.iter().all(|it| it.bound_to.is_none());
     let is_well = not_up.is_empty() && degraded.is_empty() && excess(health).is_none();
     let well = match say(&up, "service", ["is up", "are up"]) {
@@ -166,7 +168,8 @@ fn facts(health: &Health, status: &Status) -> impl Iterator<Item = String> {
         say(&(&not_up - &down), "service", ["is starting", "are starting"]),
         say(&degraded, "service", ["is degraded", "are degraded"]),
         say(&unmonitored, "service", ["is not monitored", "are not monitored"]),
-        (is_well && (unmonitored.is_empty() || !up.is_empty())).then_some(well),
+        say(&partly, "service", ["is partly disabled", "are partly disabled"]),
+        (is_well && (unmonitored.is_empty() && partly.is_empty() || !up.is_empty())).then_some(well),
         hosts("lost"),
         hosts("to be fenced"),
         hosts("offline"),

@@ -130,7 +130,12 @@ impl Health {
     /// What administrators have asked for, a few words each.
     pub fn overrides(&self) -> Vec<String> {
         let words = |it: &Finding| match &it.cause {
-            Cause::TargetRole { on, .. } => format!("{} {}", self.name(on), self.short(&it.cause)),
+            Cause::TargetRole { on, .. } => {
+                // a single member is enabled again by its own id
+                let name = self.name(on);
+                let is_partly_up = self.services.iter().any(|it| it.is_up() && self.name(&it.id) == name);
+                format!("{} {}", if is_partly_up { on } else { name }, self.short(&it.cause))
+            }
             cause => self.short(cause),
         };
         self.wished.iter().map(words).collect()

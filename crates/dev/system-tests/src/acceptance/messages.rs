@@ -1,5 +1,6 @@
 //! The messages of `systole notify` for a row, as a mail server and a webhook on the cluster's network receive them.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::process::Child;
@@ -19,6 +20,9 @@ const MOST: usize = 3;
 
 /// The end of an incident is announced later if its cause has come back.
 const PATIENCE: Duration = Duration::from_secs(240);
+
+/// The end of an incident waits for up to ten quiet minutes. With a margin.
+const LONGEST_CALM: Duration = Duration::from_secs(660);
 
 /// A message may say that the service is down for so long after its return, in milliseconds.
 const LAG: u64 = 15_000;
@@ -108,20 +112,23 @@ impl Inbox {
         self.calls(since, truth).iter().map(|it| it.text.replace('\n', " ")).collect()
     }
 
-    /// Waits until the last message since `since` is the end of an incident, and each has come as mail too. Returns what is missing.
+    /// Waits until each incident since `since` has ended, and each message has come as mail too. Returns what is missing.
     pub fn await_end(&self, driver: &mut Driver<'_>, since: u64) -> io::Result<Option<String>> {
         let truth = driver.observer.truth().clone();
         let missing = || {
-            let calls = self.calls(since, &truth);
-            match calls.last() {
-                Some(last) if !matches!(&*last.event, "resolved" | "restarted") => {
-                    Some(format!("no message reports the end of: {}", last.text))
-                }
-                _ => without_mail(&calls, &self.lines("mail", since))
-                    .map(|it| format!("no mail says: {}", it.text)),
+            let mut last_events = BTreeMap::new();
+            for call in self.lines("webhook", since) {
+                let services = call["services"].as_array().into_iter().flatten();
+                last_events.extend(services.map(|it| (it["service"].to_string(), it["event"].clone())));
             }
+            let open = last_events.iter().find(|(_, event)| *event != "resolved" && *event != "restarted");
+            open.map(|(service, event)| format!("no message reports that {service} is no longer {event}"))
+                .or_else(|| {
+                    let (calls, mails) = (self.calls(since, &truth), self.lines("mail", since));
+                    without_mail(&calls, &mails).map(|it| format!("no mail says: {}", it.text))
+                })
         };
-        driver.wait(PATIENCE, |_| missing().is_none())?;
+        driver.wait(LONGEST_CALM, |_| missing().is_none())?;
         Ok(missing())
     }
 

@@ -112,7 +112,8 @@ impl Readdress {
         steps.push(Step::new(text, |watch| watch.session.edit("systole", |it| self.edit(it))).commits());
         self.checks.iter().for_each(|(id, check)| steps.note(&format!("  {id} is checked with {check}")));
         steps.on_failure(format!(
-            "If its own files name {0}, change them too; or run 'systole service address {name} {0}'.",
+            "If its own files name {0}, change them too; or run 'systole service address {name} {0}'. \
+             After a failed start, run 'pcs resource cleanup {name}' in both cases.",
             self.old
         ));
         steps.then(format!("{name} restarts, unless it is stopped"), move |watch| {
