@@ -21,6 +21,8 @@ pub(super) struct Memory {
     pub files: BTreeMap<PathBuf, Synced>,
     /// Those whose files were all synced once. The scripts have the empty name.
     pub services: BTreeSet<String>,
+    /// The files that a sync has named as existing only on this host. `--delete` may remove these; others may be somebody's new work.
+    pub kept: BTreeSet<PathBuf>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,6 +91,14 @@ impl Memory {
         if memory == before { Ok(()) } else { files::save(&places.state().join(FILE), &memory) }
     }
 
+    /// Takes in a finished sync, with the fields of [`Job::Record`](super::Job::Record).
+    pub fn record(&mut self, synced: &BTreeMap<PathBuf, Synced>, whole: Option<&String>, kept: &BTreeSet<PathBuf>) {
+        self.files.extend(synced.clone());
+        self.services.extend(whole.cloned());
+        self.kept.extend(kept.clone());
+        self.kept.retain(|it| !self.files.contains_key(it));
+    }
+
     pub fn forget(places: &Places) -> io::Result<()> {
         files::remove(&places.state().join(FILE))
     }
@@ -101,6 +111,7 @@ impl Memory {
         old: Option<&File>,
         new: Option<&File>,
     ) -> Option<&'static str> {
+        let has_synced = self.services.contains(subject.as_deref().unwrap_or_default());
         match (self.files.get(path), old, new) {
             (Some(synced), ..) if synced.digest == old.map(File::digest) => None,
             (Some(_), None, _) => {
@@ -112,9 +123,12 @@ impl Memory {
             (Some(_), ..) => Some(
                 "was changed there since the last sync: merge that change into the file here, unless it has it already, and use --overwrite-newer",
             ),
-            (None, Some(_), Some(_)) if self.services.contains(subject.as_deref().unwrap_or_default()) => {
+            (None, Some(_), Some(_)) if has_synced => {
                 Some("is different there, and no sync has copied it yet: --overwrite-newer replaces it")
             }
+            (None, Some(_), None) if has_synced && !self.kept.contains(path) => Some(
+                "was created there since the last sync: run the sync on that node to keep it, or add --overwrite-newer to delete it",
+            ),
             (None, Some(old), Some(new)) if old.modified > new.modified => {
                 Some("is newer there: copy from that host, or use --overwrite-newer")
             }

@@ -74,6 +74,8 @@ pub enum Job {
         synced: BTreeMap<PathBuf, Synced>,
         /// The subject, unless only its certificates were copied.
         whole: Option<String>,
+        /// The files that only this host has, and that the sync has named.
+        kept: BTreeSet<PathBuf>,
     },
     /// A sync of this kind has succeeded, so the finding about a failed one ends.
     Resolve(Failure),

@@ -68,11 +68,8 @@ pub(crate) fn perform(places: &Places, job: Job) -> Reply {
         Job::Approve { subject, paths } => {
             approvals::add(places, subject, paths).map(|()| Report::default())?
         }
-        Job::Record { files, synced, whole } => {
-            Memory::change(places, |memory| {
-                memory.files.extend(synced.clone());
-                memory.services.extend(whole.clone());
-            })?;
+        Job::Record { files, synced, whole, kept } => {
+            Memory::change(places, |memory| memory.record(synced, whole.as_ref(), kept))?;
             own_lines::store(places, files).map(|()| Report::default())?
         }
         Job::Resolve(done) => failures::clear(places, done).map(|()| Report::default())?,

@@ -13,7 +13,7 @@ use checks::files::{Role, Service, policy};
 
 use super::memory::Memory;
 use super::tree::Tree;
-use super::{Failure, File, Job, Local, Report, Subject, approvals, has_any_at, receive, turn};
+use super::{Failure, File, Job, Local, Report, Step, Subject, approvals, has_any_at, receive, turn};
 use crate::fleet::{Fleet, Trouble};
 use crate::wire::Request;
 use crate::{Places, facts};
@@ -227,7 +227,10 @@ impl Sender {
         for node in [&own].into_iter().chain(newer) {
             if let Some(synced) = memories.remove(node) {
                 let whole = (!self.only_certificates).then(|| subject.clone().unwrap_or_default());
-                let job = Job::Record { files: records.remove(node).unwrap_or_default(), synced, whole };
+                let steps = plan.targets.iter().filter(|it| it.node == *node).flat_map(|it| &it.steps);
+                let kept = steps.filter(|it| *it.1 == Step::Keep).map(|it| it.0.clone()).collect();
+                let files = records.remove(node).unwrap_or_default();
+                let job = Job::Record { files, synced, whole, kept };
                 // with its older record, a host asks about the lines that have changed since
                 if let Err(trouble) = self.ask(node, job) {
                     voice.say(&format!("{node}: warning: the sync was not recorded there: {trouble}"));

@@ -21,6 +21,7 @@ pub(super) struct Rollout<'a> {
     /// The nodes whose service may have read the new files.
     reloaded: Vec<String>,
     worst: Reloaded,
+    has_failed_check: bool,
 }
 
 impl<'a> Rollout<'a> {
@@ -32,7 +33,7 @@ impl<'a> Rollout<'a> {
         known_notes: &'a [String],
     ) -> Rollout<'a> {
         let (changed, reloaded) = (Vec::new(), Vec::new());
-        Rollout { sender, plan, id, voice, known_notes, changed, reloaded, worst: Reloaded::Nothing }
+        Rollout { sender, plan, id, voice, known_notes, changed, reloaded, worst: Reloaded::Nothing, has_failed_check: false }
     }
 
     /// Returns the nodes that were changed.
@@ -135,6 +136,7 @@ impl<'a> Rollout<'a> {
         for (unit, check) in self.sender.service.checks.clone().iter().filter(|_| has_read_files) {
             let outcome = self.sender.run_check(node, unit, check, self.voice);
             self.check_interrupt()?;
+            self.has_failed_check = outcome.is_err();
             self.voice.say(&format!("{node}: {}", outcome.map_err(|it| format!("on {node}, {it}"))?));
         }
         Ok(())
@@ -172,9 +174,9 @@ impl<'a> Rollout<'a> {
         }
         lines.push("This host keeps your edit.".to_owned());
         lines.extend(self.way_back());
-        if self.worst == Reloaded::Ended {
+        if self.worst == Reloaded::Ended || self.has_failed_check {
             lines.push(
-                "If the files are right, and only the reload fails, use --no-reload and restart the service."
+                "If the files are right, and a reload is not enough, use --no-reload and restart the service."
                     .to_owned(),
             );
         }
