@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::Child;
 use std::time::Duration;
 
-use grader::{Check, Grades, Service, Span, Truth};
+use grader::{Check, Grades, Kind, Service, Span, Truth};
 use serde_json::Value;
 use test_support::hosts::Containers;
 
@@ -51,6 +51,7 @@ struct Call {
     author: String,
     event: String,
     nodes: Vec<String>,
+    cause: String,
     text: String,
 }
 
@@ -90,6 +91,7 @@ impl Inbox {
             author: text(&it["node"]),
             event: text(&it["event"]),
             nodes: it["services"][0]["nodes"].as_array().into_iter().flatten().map(text).collect(),
+            cause: text(&it["services"][0]["cause"]),
             text: text(&it["text"]),
         };
         // if a host is lost just after a delivery, another one repeats that message, which belongs to the previous row
@@ -161,6 +163,9 @@ impl Inbox {
         faults.extend((!is_complete).then(|| {
             format!("{} mails and these calls do not report an outage and its end: {calls:?}", mails.len())
         }));
+        faults.extend(
+            wrong_cause(&calls, &truth, row).map(|it| format!("the true cause is not named: {it:?}")),
+        );
         let count = calls.iter().filter(|it| it.time >= outage.unwrap_or(row.from)).count();
         faults.extend((count > MOST).then(|| format!("there were {count} messages")));
         faults.extend(without_mail(&calls, &mails).map(|it| format!("no mail says: {}", it.text)));
@@ -182,11 +187,39 @@ fn without_mail<'c>(calls: &'c [Call], mails: &[Value]) -> Option<&'c Call> {
         .find(|call| !mails.iter().any(|it| it["text"].as_str().is_some_and(|it| it.contains(&call.text))))
 }
 
+/// A message about an outage that names none of the row's faults as its first cause. It may leave that to a later message.
+fn wrong_cause<'c>(calls: &'c [Call], truth: &Truth, row: Span) -> Option<&'c Call> {
+    let names_fault = |call: &Call| {
+        let cause = call.cause.split("; now: ").next().unwrap_or_default();
+        let mut faults = truth.faults.iter().filter(|it| it.span.overlaps(row));
+        faults.any(|fault| {
+            let names_node = fault.node.as_ref().is_none_or(|it| cause.contains(it));
+            let has = |words: &[&str]| words.iter().any(|it| cause.contains(it));
+            match fault.kind {
+                Kind::PowerLoss => names_node && has(&["lost", "rebooted"]),
+                // each side has lost the other
+                Kind::Split => has(&["split", "lost"]),
+                Kind::LostCarrier => names_node && has(&["carrier"]),
+                Kind::LostGateway => has(&["gateway"]),
+                Kind::LostQuorumDevice => has(&["quorum"]),
+                Kind::FailedService | Kind::HungService => names_node && has(&["failed"]),
+                _ => false,
+            }
+        })
+    };
+    let is_told_later = |index: usize| {
+        calls[index].cause.starts_with("not known yet") && calls[index..].iter().any(names_fault)
+    };
+    let is_outage = |it: &Call| matches!(&*it.event, "down" | "moved" | "restarted");
+    let wrong = (0..calls.len())
+        .find(|it| is_outage(&calls[*it]) && !names_fault(&calls[*it]) && !is_told_later(*it));
+    wrong.map(|it| &calls[it])
+}
+
 /// The beginning of the first outage: a stop of the server that is no package upgrade, or a long time without an answer.
 fn outage(truth: &Truth, row: Span) -> Option<u64> {
     let service = truth.service(SERVER)?;
-    let is_planned =
-        truth.faults.iter().any(|it| it.kind == grader::Kind::ServiceUpgrade && it.span.overlaps(row));
+    let is_planned = truth.faults.iter().any(|it| it.kind == Kind::ServiceUpgrade && it.span.overlaps(row));
     let unserved = service.unserved.iter().copied().filter(|it| it.overlaps(row) && it.length() > NOTICEABLE);
     service.down(row).into_iter().chain(unserved).map(|it| it.from).min().filter(|_| !is_planned)
 }
@@ -196,7 +229,7 @@ fn is_true(call: &Call, truth: &Truth, row: Span) -> bool {
     // another node delivers what a host has written just before it lost power
     let time = truth
         .faults_at(call.time)
-        .find(|it| it.kind == grader::Kind::PowerLoss && it.node.as_ref() == Some(&call.author))
+        .find(|it| it.kind == Kind::PowerLoss && it.node.as_ref() == Some(&call.author))
         .filter(|it| call.time - it.span.from <= HANDOVER)
         .map_or(call.time, |it| it.span.from);
     let lately = Span::new(time.saturating_sub(LAG), time);

@@ -66,6 +66,7 @@ pub(super) fn test(places: &Places, name: &str) -> io::Result<()> {
         summary: format!("Test message from {node}"),
         cause: "root has run 'systole notify test'".to_owned(),
         advice: "nothing".to_owned(),
+        ..Entry::default()
     };
     let cluster = places.read_corosync_conf()?.cluster_name().unwrap_or_default().to_owned();
     let id = format!("{node}-{}", crate::now());

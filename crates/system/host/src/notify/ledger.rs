@@ -13,7 +13,7 @@ const LIFETIME: i64 = 24 * 3600;
 const KEPT: usize = 20;
 
 /// What a message says about one service.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     pub service: String,
     /// `down`, `unknown`, `moved`, `restarted`, `no-failover`, `up` or `resolved`.
@@ -23,6 +23,13 @@ pub struct Entry {
     pub summary: String,
     pub cause: String,
     pub advice: String,
+    /// What the cluster has done, for how long the service was down, and the output of a failed start. Each may be empty.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub recovery: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub downtime: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub error: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,7 +66,22 @@ impl Message {
             self.entries.chunk_by(|one, next| (&one.cause, &one.advice) == (&next.cause, &next.advice))
         {
             text.extend(alike.iter().map(|it| format!("{}.\n", it.summary)));
-            let lines = [("Cause", &alike[0].cause), ("What to do", &alike[0].advice)];
+            let distinct = |line: &dyn Fn(&Entry) -> String| {
+                let mut lines = Vec::from_iter(alike.iter().map(line).filter(|it| !it.is_empty()));
+                lines.dedup();
+                lines.join("; ")
+            };
+            let downtime = |it: &Entry| match alike.len() > 1 && !it.downtime.is_empty() {
+                true => format!("{}: {}", it.service, it.downtime),
+                false => it.downtime.clone(),
+            };
+            let lines = [
+                ("Cause", alike[0].cause.clone()),
+                ("Error", distinct(&|it| it.error.clone())),
+                ("Recovery", distinct(&|it| it.recovery.clone())),
+                ("Downtime", distinct(&downtime)),
+                ("What to do", alike[0].advice.clone()),
+            ];
             text.extend(
                 lines.iter().filter(|it| !it.1.is_empty()).map(|(title, line)| format!("{title}: {line}\n")),
             );

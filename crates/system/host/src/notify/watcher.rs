@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
-use super::incidents::{Condition, Nodes, Observed, Tracker, Trouble};
+use super::incidents::{Condition, History, Nodes, Observed, Tracker, Trouble};
 use super::{Job, Ledger, Message, Receivers, decode, delivery, ledger, seconds};
 use crate::fleet::Fleet;
 use crate::wire::Request;
@@ -52,7 +52,7 @@ pub struct View {
 }
 
 /// The assessment of `status`, which only the commands have. Each call must end within seconds.
-pub trait Observer {
+pub trait Observer: History {
     fn quality(&mut self) -> Quality;
     /// `None` if the daemon does not answer.
     fn view(&mut self) -> Option<View>;
@@ -188,8 +188,12 @@ fn start_threads(places: &Places, threads: &mut BTreeMap<String, JoinHandle<()>>
 
 fn assess(observer: &mut impl Observer, tracker: &mut Tracker, quality: Quality) {
     let view = if quality == Quality::Blind { Some(blind_view()) } else { observer.view() };
-    let (Some(view), now, mut shared) = (view, seconds(), shared()) else { return };
-    let entries = tracker.step(&mut shared.ledger.records, &view.services, &view.nodes, now);
+    let (Some(view), now) = (view, seconds()) else { return };
+    // reading the history takes time, so it holds no lock
+    let mut records = shared().ledger.records.clone();
+    let entries = tracker.step(&mut records, &view.services, &view.nodes, observer, now);
+    let mut shared = shared();
+    shared.ledger.merge(&Ledger { records, messages: Vec::new() }, now);
     if !entries.is_empty() {
         let (node, cluster) = (shared.host().to_owned(), shared.cluster.clone());
         let pending = shared.receivers.all().map(|it| it.0.clone()).collect();

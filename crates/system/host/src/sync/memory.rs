@@ -92,7 +92,12 @@ impl Memory {
     }
 
     /// Takes in a finished sync, with the fields of [`Job::Record`](super::Job::Record).
-    pub fn record(&mut self, synced: &BTreeMap<PathBuf, Synced>, whole: Option<&String>, kept: &BTreeSet<PathBuf>) {
+    pub fn record(
+        &mut self,
+        synced: &BTreeMap<PathBuf, Synced>,
+        whole: Option<&String>,
+        kept: &BTreeSet<PathBuf>,
+    ) {
         self.files.extend(synced.clone());
         self.services.extend(whole.cloned());
         self.kept.extend(kept.clone());

@@ -33,7 +33,17 @@ impl<'a> Rollout<'a> {
         known_notes: &'a [String],
     ) -> Rollout<'a> {
         let (changed, reloaded) = (Vec::new(), Vec::new());
-        Rollout { sender, plan, id, voice, known_notes, changed, reloaded, worst: Reloaded::Nothing, has_failed_check: false }
+        Rollout {
+            sender,
+            plan,
+            id,
+            voice,
+            known_notes,
+            changed,
+            reloaded,
+            worst: Reloaded::Nothing,
+            has_failed_check: false,
+        }
     }
 
     /// Returns the nodes that were changed.

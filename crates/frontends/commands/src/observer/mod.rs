@@ -1,25 +1,31 @@
 //! The assessment of `status`, in the terms in which `systole notify` decides on its messages.
 
+mod story;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use change::Configuration;
 use client::Client;
-use host::notify::incidents::{Condition, Nodes, Observed, Trouble};
+use host::notify::incidents::{
+    Condition, FAILURE, Failure, History, Nodes, Observed, ROLL, Story, Trouble, Work,
+};
 use host::notify::{Observer, Quality, View};
 use view::findings::{self, Problem};
 use view::health::database::Database;
 use view::health::effects::{Effects, OnNotify};
 use view::health::{Health, Service, State};
-use view::why::{Cause, Manager, NodeTrouble, Readiness};
+use view::why::{Cause, DatabaseTrouble, Guard, Manager, NodeTrouble, Readiness};
 
 use crate::clock;
+use crate::drain::mark::Mark;
+use crate::roll::{self, Roll};
 
 /// For each answer of the daemon.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
-/// A move within this time after a change of the configuration or other planned work counts as intended.
-const AFTER_WORK: Duration = Duration::from_secs(300);
+/// The effects of planned work, such as a standby that catches up, are expected for so long after its record has gone.
+const AFTER_WORK: Duration = Duration::from_secs(150);
 
 /// A restart of the daemon is not worth a message.
 const GRACE: Duration = Duration::from_secs(30);
@@ -35,6 +41,16 @@ pub struct Local {
     silent_since: Option<Instant>,
     /// When each node was last seen online, in epoch seconds.
     online: BTreeMap<String, i64>,
+    /// They are read at most once for each view, and only if a message may be due.
+    incidents: Option<Vec<view::incidents::Incident>>,
+}
+
+impl History for Local {
+    fn story(&mut self, resources: &[String], nodes: &[String], since: i64) -> Option<Story> {
+        let all =
+            self.incidents.get_or_insert_with(|| connect().and_then(story::incidents).unwrap_or_default());
+        story::of(all, resources, nodes, since.unsigned_abs() * 1000)
+    }
 }
 
 fn connect() -> Option<Client> {
@@ -52,6 +68,7 @@ fn is_wanted() -> bool {
 
 impl Observer for Local {
     fn quality(&mut self) -> Quality {
+        self.incidents = None;
         let Some(status) = connect().and_then(|mut it| it.status().ok()) else {
             let is_late = self.silent_since.get_or_insert_with(Instant::now).elapsed() > GRACE;
             // under Pacemaker, there is no socket
@@ -105,16 +122,29 @@ impl Local {
                 && it.cause.node().is_some_and(|it| !nodes.faults.contains_key(it))
         };
         // after a power loss of all hosts, the first one back knows no fault of the others
-        if health.wished.iter().chain(health.problems.iter().filter(|_| live.quorate)).any(is_out) {
+        let has_node_out =
+            health.wished.iter().chain(health.problems.iter().filter(|_| live.quorate)).any(is_out);
+        let roll = Roll::of(configuration).ok().flatten();
+        let is_running = roll.as_ref().is_some_and(|it| it.state == roll::State::Running)
+            || configuration.all_node_names().iter().any(|it| Mark::of(configuration, it).is_some())
+            || !cib::temporary::constraints(&configuration.document).is_empty();
+        if has_node_out || is_running {
             self.worked = Some(Instant::now());
         }
-        nodes.has_planned_work = self.worked.is_some_and(|it| it.elapsed() < AFTER_WORK);
+        nodes.work = match self.worked {
+            _ if is_running => Work::Running,
+            Some(it) if it.elapsed() < AFTER_WORK => Work::Recent,
+            _ => Work::None,
+        };
         let mut named = Vec::from_iter(health.named.iter().map(|it| (it, health.parts(it))));
         named.retain(|(_, members)| !members.is_empty());
         named.sort_by_key(|(service, _)| &service.top);
         let services = named.iter().map(|(service, members)| scene.service(&service.name, members, &nodes));
         let databases = health.services.iter().filter_map(|it| it.database.as_ref());
-        let services = services.chain(databases.map(archiving)).chain([syncing(live)]).collect();
+        let services = services
+            .chain(databases.map(archiving))
+            .chain([syncing(live), rolling(roll.as_ref(), live)])
+            .collect();
         View { services, nodes }
     }
 }
@@ -162,12 +192,38 @@ fn syncing(live: &api::Status) -> Observed {
     Observed::task("service", "sync", trouble, is_known)
 }
 
+/// A roll has stalled if it has stopped, or has lost its leader.
+fn rolling(roll: Option<&Roll>, live: &api::Status) -> Observed {
+    let is_online = |node: &str| live.members.iter().any(|it| it.name == node && it.online);
+    let stalled =
+        roll.filter(|it| live.quorate && (it.state == roll::State::Stopped || !is_online(&it.leader)));
+    let trouble = stalled.map(|it| Trouble {
+        key: ROLL.to_owned(),
+        text: it.summary(is_online),
+        advice: "read 'systole roll --watch'".to_owned(),
+    });
+    let is_fault = stalled.is_some_and(|it| it.state == roll::State::Stopped);
+    Observed { name: ROLL.to_owned(), is_fault, ..Observed::task("", "", trouble, live.quorate) }
+}
+
+/// A state that copies pass through after any switchover or restart, and also after a fault.
+fn is_passing(cause: &Cause) -> bool {
+    use DatabaseTrouble::{Blocked, NoMajority, NoTakeover, Repair};
+    matches!(
+        cause,
+        Cause::Database { trouble: NoMajority | Blocked | NoTakeover | Repair, .. }
+            | Cause::NoPromotionScore { .. }
+            | Cause::StaleCopy { .. }
+            | Cause::Banned { guard: Some(Guard::Drbd { .. }), .. }
+    )
+}
+
 impl Scene<'_> {
     fn trouble(&self, problem: &Problem) -> Trouble {
         let root = &problem.root;
         let node = root.node.as_deref().unwrap_or_default();
         let kind = match &root.cause {
-            Some(cause) if cause.is_failure() => "failure".to_owned(),
+            Some(cause) if cause.is_failure() => FAILURE.to_owned(),
             Some(Cause::Host { issue, .. }) => format!("{} {node}", issue.kind),
             _ => format!("node {node}"),
         };
@@ -187,30 +243,29 @@ impl Scene<'_> {
 
     fn nodes(&self, online: &BTreeMap<String, i64>) -> Nodes {
         let mut nodes = Nodes::default();
-        let mut fencings =
-            Vec::from_iter(self.live.fencing.iter().filter(|it| it.state == "done" && it.action != "on"));
-        fencings.sort_by_key(|it| it.at_ms);
         // a fencing without a cause was asked for, as by a test
-        for (it, cause) in fencings.into_iter().filter_map(|it| Some((it, it.cause.as_ref()?))) {
-            let node = &it.target;
-            let advice =
-                format!("check {node}, and start it if it is off; 'systole incidents' has the details");
-            let trouble = Trouble {
-                key: format!("node {node}"),
-                text: plain(&format!("{node} was fenced ({cause})")),
-                advice,
-            };
-            let has_returned = online.get(node).is_some_and(|seen| *seen > it.at + REBOOT);
-            if !has_returned && self.live.members.iter().any(|member| member.name == *node && !member.online)
-            {
-                nodes.faults.insert(node.clone(), trouble.clone());
+        let fencings = self
+            .live
+            .fencing
+            .iter()
+            .filter(|it| it.state == "done" && it.action != "on" && it.cause.is_some());
+        for (node, at) in fencings.map(|it| (&it.target, it.at)) {
+            let has_returned = online.get(node).is_some_and(|seen| *seen > at + REBOOT);
+            if !has_returned && self.live.members.iter().any(|it| it.name == *node && !it.online) {
+                let (key, text) = (format!("node {node}"), plain(&format!("{node} is offline")));
+                let advice = plain(&format!("check {node}, and start it if it is off"));
+                nodes.faults.insert(node.clone(), Trouble { key, text, advice });
             }
-            nodes.fencings.insert(node.clone(), (it.at, trouble));
         }
-        // a failure is cleaned up long after it is over, and a difference in a file moves nothing
+        // the trouble of one service is no fault of its node, and a difference in a file moves nothing
         let is_fault = |it: &Cause| match it {
             Cause::Host { .. } => has_effect(it, OnNotify::NodeFault),
-            other => other.is_fault() && !other.is_failure(),
+            Cause::Node { .. }
+            | Cause::Fencing { .. }
+            | Cause::FencingLoop { .. }
+            | Cause::Health { .. }
+            | Cause::Banned { guard: Some(Guard::Attributes { .. }), .. } => it.is_fault(),
+            _ => false,
         };
         for problem in self.problems.iter().filter(|it| it.root.cause.as_ref().is_some_and(is_fault)) {
             for node in problem.root.node.iter().chain(&problem.also_on) {
@@ -220,24 +275,12 @@ impl Scene<'_> {
         nodes
     }
 
-    fn last_failure(&self, members: &[&Service]) -> Option<(i64, Trouble)> {
+    fn last_failure(&self, members: &[&Service]) -> Option<Failure> {
         let own = self.health.fail_counts.iter().filter(|it| {
             it.count > 0 && members.iter().any(|member| member.id == cib::base_name(&it.resource))
         });
         let last = own.max_by_key(|it| it.last_failure)?;
-        let (id, node) = (cib::base_name(&last.resource), &last.node);
-        let mut causes =
-            members.iter().flat_map(|it| &it.obstacles).map(|it| &it.cause).filter(|it| it.is_failure());
-        let text = match causes.next().cloned() {
-            // the message goes out after the recovery
-            Some(Cause::Recovering { resource, node, operation, result, .. }) => {
-                Cause::Failed { resource, node, operation, result, blocked: false }.sentence()
-            }
-            other => other.map_or_else(|| format!("{id} failed on {node}"), |it| it.sentence()),
-        };
-        let advice =
-            format!("'systole incidents' shows why; after the repair, run 'pcs resource cleanup {id}'");
-        Some((last.last_failure?, Trouble { key: "failure".to_owned(), text: plain(&text), advice }))
+        Some(Failure { at: last.last_failure?, resource: plain(cib::base_name(&last.resource)) })
     }
 
     /// See [`Observed::started`].
@@ -275,9 +318,12 @@ impl Scene<'_> {
             () => (Condition::Up, Vec::new(), None),
         };
         let is_wished = |node: &String| self.health.wished.iter().any(|it| it.cause.node() == Some(node));
+        let has_node_out = self.health.wished.iter().any(|it| it.cause.node().is_some());
+        let is_expected = |it: &Cause| is_passing(it) && nodes.work > Work::None && nodes.faults.is_empty();
         let is_planned = |it: &&Cause| match it {
             Cause::LastVote { missing } => !missing.is_empty() && missing.iter().all(is_wished),
-            Cause::NoOtherNode => self.health.wished.iter().any(|it| it.cause.node().is_some()),
+            Cause::NoOtherNode => has_node_out,
+            other if is_expected(other) => has_node_out && condition == Condition::NoFailover,
             other => other.is_requested() || has_effect(other, OnNotify::Planned),
         };
         let is_lost = |node: &String| nodes.faults.contains_key(node);
@@ -288,7 +334,7 @@ impl Scene<'_> {
             }
             Cause::Node { node, state: NodeTrouble::Offline } => is_lost(node),
             Cause::FencingAwaited { .. } | Cause::Waiting { .. } => true,
-            other => other.is_fault(),
+            other => other.is_fault() && !is_expected(other),
         });
         let is_idle = members.iter().all(|it| it.state == State::Disabled || it.is_unmonitored);
         if is_idle || !is_fault && !causes.is_empty() && causes.iter().all(is_planned) {
@@ -326,6 +372,7 @@ impl Scene<'_> {
             name: name.to_owned(),
             condition,
             hosts: Vec::from_iter(hosts),
+            parts: members.iter().map(|it| it.id.clone()).collect(),
             started: members.iter().filter_map(|it| self.started(it)).max(),
             is_ready: members.iter().all(|it| it.failover == Readiness::Ready),
             trouble: trouble.filter(|_| condition != Condition::Planned),

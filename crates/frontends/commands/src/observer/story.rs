@@ -1,0 +1,117 @@
+//! What `systole incidents` tells about one service, shortened for a message.
+
+use change::Configuration;
+use client::Client;
+use host::notify::incidents::{Origin, Story};
+use view::incidents::{Context, Incident, Kind, Outage};
+
+use super::plain;
+use crate::clock;
+use crate::past::Past;
+
+/// So many steps of a recovery are told, and so many characters of a failed start's output: the last ones.
+const MAX_STEPS: usize = 6;
+const MAX_ERROR: usize = 600;
+
+/// All incidents on record, oldest first. Their texts are masked.
+pub(super) fn incidents(mut client: Client) -> Option<Vec<Incident>> {
+    let cib = Configuration::new(xml::Document::parse(&client.cib(&api::CibQuery::default()).ok()?).ok()?);
+    let context = Context {
+        end_ms: clock::now_ms(),
+        detection_ms: client.status().ok()?.failover.map(|it| it.token_ms + it.consensus_ms),
+        changes: client.changes(&api::ChangesQuery::default()).unwrap_or_default().into(),
+        ..Context::default()
+    };
+    let events = client.cluster_events().ok()?.events;
+    Some(Past::of_events_in(context, &events, Some(&cib.document)).incidents(&(0..=u64::MAX)))
+}
+
+/// The steps and causes of incidents begin with their subject.
+fn is_about(text: &str, names: &[String]) -> bool {
+    text.split(' ').next().is_some_and(|word| names.iter().any(|it| it == word))
+}
+
+fn origin(incident: &Incident) -> Origin {
+    match incident.kind {
+        _ if incident.failure || incident.steps.iter().any(|it| it.failure) => Origin::Unplanned,
+        Kind::Change | Kind::Request | Kind::Shutdown => Origin::Request,
+        Kind::Attribute if incident.cause.starts_with("the attribute standby ") => Origin::Request,
+        Kind::Join => Origin::Join,
+        _ => Origin::Unplanned,
+    }
+}
+
+/// See [`host::notify::incidents::History::story`].
+pub(super) fn of(all: &[Incident], resources: &[String], nodes: &[String], since_ms: u64) -> Option<Story> {
+    let is_own =
+        |it: &&Outage| resources.contains(&it.service) && it.ended_ms.is_none_or(|end| end > since_ms);
+    let names_node = |it: &Incident| {
+        matches!(it.kind, Kind::LostNode | Kind::Split | Kind::Fencing)
+            && it.cause.split([' ', ',', ':']).any(|word| nodes.iter().any(|node| node == word))
+    };
+    let concerns = |it: &&Incident| {
+        it.outages.iter().any(|it| is_own(&it))
+            || it.failure && it.time_ms > since_ms && (is_about(&it.cause, resources) || names_node(it))
+    };
+    let own = Vec::from_iter(all.iter().filter(concerns));
+    let first = own.iter().find(|it| origin(it) == Origin::Unplanned).or(own.first())?;
+    // a planned outage counts only if the first failure has come during it
+    let outages = own.iter().flat_map(|it| it.outages.iter().filter(is_own));
+    let outages = Vec::from_iter(outages.filter(|it| it.ended_ms.is_none_or(|end| end >= first.time_ms)));
+    let has_join = own.iter().any(|it| origin(it) == Origin::Join);
+    Some(Story {
+        origin: if origin(first) == Origin::Request && has_join { Origin::Join } else { origin(first) },
+        cause: plain(&first.cause),
+        recovery: plain(&recovery(&own, first, resources)),
+        downtime: downtime(&outages),
+        error: own.iter().rev().find_map(|it| start_error(it, resources)).unwrap_or_default(),
+        advice: plain(first.prevention.first().map_or("", String::as_str)),
+        is_open: outages.iter().any(|it| it.ended_ms.is_none()),
+    })
+}
+
+/// The fencings, the further failures, and the last start or promotion.
+fn recovery(own: &[&Incident], first: &Incident, resources: &[String]) -> String {
+    let steps = own.iter().flat_map(|it| &it.steps).filter(|it| it.changes.is_empty());
+    let later = own.iter().filter(|it| it.failure).map(|it| (it.time_ms, &*it.cause, true));
+    let mut all = Vec::from_iter(steps.map(|it| (it.time_ms, &*it.text, it.failure)).chain(later));
+    all.retain(|(time, text, _)| *time >= first.time_ms && !text.starts_with(&first.cause));
+    all.sort_by_key(|it| it.0);
+    let has_word = |text: &str, words: [&str; 2]| text.split(' ').take(2).any(|it| words.contains(&it));
+    let last_start =
+        all.iter().rposition(|it| is_about(it.1, resources) && has_word(it.1, ["started", "promoted"]));
+    let mut told: Vec<&str> = Vec::new();
+    for (index, (_, text, is_failure)) in all.into_iter().enumerate() {
+        let is_own_failure = is_failure && is_about(text, resources);
+        let matters = is_own_failure || has_word(text, ["fenced", "fencing"]) || Some(index) == last_start;
+        if matters && !told.iter().any(|it| text.starts_with(it) || it.starts_with(text)) {
+            told.push(text);
+        }
+    }
+    told[told.len().saturating_sub(MAX_STEPS)..].join("; ")
+}
+
+/// The resources of a service are down together, so the longest outage is that of its clients.
+fn downtime(outages: &[&Outage]) -> String {
+    let Some(longest) = outages.iter().max_by_key(|it| (it.ended_ms.is_none(), it.at_least_ms)) else {
+        return String::new();
+    };
+    let length = longest.length.strip_prefix("down for ").unwrap_or(&longest.length);
+    match outages.iter().filter(|it| it.service == longest.service).count() {
+        1 => length.to_owned(),
+        count => format!("{count} outages; the longest: {length}"),
+    }
+}
+
+fn start_error(incident: &Incident, resources: &[String]) -> Option<String> {
+    let mut texts = incident.steps.iter().map(|it| &it.text).chain([&incident.cause]);
+    let failed = texts.find(|it| is_about(it, resources) && it.contains(" (start"))?;
+    let is_meant = |id: &String| is_about(failed, &[cib::base_name(id).to_owned()]);
+    let quote = incident.quotes.iter().rfind(|it| it.resource.as_ref().is_some_and(is_meant))?;
+    // the first line is a title, unless it is the only one
+    let lines = quote.text.split_once('\n').map_or(&*quote.text, |it| it.1);
+    let text = Vec::from_iter(lines.lines().map(|it| plain(it.trim()))).join(" | ");
+    let skipped = text.chars().count().saturating_sub(MAX_ERROR);
+    let dots = if skipped > 0 { "..." } else { "" };
+    Some(format!("{dots}{}", String::from_iter(text.chars().skip(skipped))))
+}
