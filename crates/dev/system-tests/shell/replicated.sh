@@ -27,6 +27,12 @@ create_application() {
 # write_wal MIB: commits that no standby has to acknowledge.
 write_wal() { own_sql "SELECT count(pg_logical_emit_message(true, 'filler', repeat('x', 1 << 20))) FROM generate_series(1, $1)"; }
 
+# keeps_wal OPERATOR MIB: compares the server's present wal_keep_size, as 'test' does.
+keeps_wal() { test "$(own_sql "SELECT setting FROM pg_settings WHERE name = 'wal_keep_size'")" "$@"; }
+
+# Before 'add': max_wal_size takes all the room, so the agent does not raise wal_keep_size.
+keep_no_extra_wal() { echo 'max_wal_size = 100TB' >>"$(echo /etc/postgresql/*/main)/conf.d/tests.conf"; }
+
 # report NODE: what the agent has published there.
 report() { attrd_updater -n postgresql-db -N "$1" -Q; }
 

@@ -24,6 +24,8 @@ pub enum Durable {
     Swap,
     /// The last WAL segment that is known to be archived.
     Archived,
+    /// The present `wal_keep_size`, which `server.conf` includes.
+    Retention,
 }
 
 /// In `/run`.
@@ -68,6 +70,7 @@ impl Note for Durable {
             Durable::Unproven => "unproven",
             Durable::Swap => "swap",
             Durable::Archived => "archived",
+            Durable::Retention => "retention.conf",
         }
     }
 }

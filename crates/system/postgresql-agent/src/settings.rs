@@ -82,6 +82,7 @@ impl Instance {
             quoted(&self.layout().config.to_string_lossy()),
             quoted(&quorum.map(Quorum::setting).unwrap_or_default()),
         );
+        let text = text + &self.retention_line();
         match fs::read_to_string(self.settings_file()) {
             Ok(old) if old == text => Ok(()),
             _ => notes::write(&self.settings_file(), text.as_bytes(), true),

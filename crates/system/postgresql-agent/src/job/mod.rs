@@ -4,6 +4,7 @@
 mod backlog;
 mod primary;
 mod repair;
+mod retention;
 mod standby;
 
 use std::fs::{File, TryLockError};
@@ -143,6 +144,7 @@ pub fn run() -> io::Result<()> {
     let (database, name): (Database, String) =
         serde_json::from_str(&std::env::var(VARIABLE).map_err(io::Error::other)?)?;
     let instance = Instance::open(database, Some(name))?;
+    let _retention = retention::Retention::start(&instance);
     let (mut local, mut standby, mut primary) =
         (Local(None), standby::Standby::default(), primary::Primary::default());
     let (mut changing_since, mut last_error) = (Instant::now(), String::new());

@@ -61,6 +61,7 @@ impl Primary {
         }
         let (members, quorum) = (instance.database.names(), instance.quorum());
         let followers = own.followers(&members)?;
+        super::retention::observe(instance, status.lsn, &followers);
         let streaming = followers.iter().filter(|it| it.is_streaming).count();
         self.short_since = (streaming < quorum.count).then(|| self.short_since.unwrap_or_else(Instant::now));
         let level = instance.volatile.get(Volatile::Synchronous).and_then(|it| it.parse().ok());

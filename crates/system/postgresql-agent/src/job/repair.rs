@@ -318,9 +318,13 @@ fn fetch(instance: &Instance, primary: &Upstream) -> io::Result<()> {
     instance.durable.set(Durable::Swap, "")
 }
 
-/// A large copy first replays the WAL of its own making, while the primary writes more than `wal_keep_size`.
+/// A large copy first replays the WAL of its own making, while the primary may write more than it keeps.
 fn hold_wal(instance: &Instance, primary: &Upstream) -> io::Result<Server> {
     let mut holder = instance.connect(&primary.answer.name, Access::Plain, seconds(10))?;
+    // the slot must not outlast a host that loses power
+    holder
+        .session
+        .run("SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 4")?;
     holder
         .session
         .run("SELECT pg_create_physical_replication_slot('systole_copy_' || pg_backend_pid(), true, true)")?;

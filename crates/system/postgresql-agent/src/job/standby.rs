@@ -7,7 +7,7 @@ use postgresql_rule::{Answer, Mark, Position, Repair, Rule, Source};
 use postgresql_types::{Problem, Report, STANDBY_SCORE, State, StuckArchiver};
 
 use super::repair::{Repairs, Upstream};
-use super::{ASK, Backoff, Pace, is_time_for_risks};
+use super::{ASK, Backoff, Pace, is_time_for_risks, retention};
 use crate::archiver::Archiver;
 use crate::data::{Condition, LOW_SPACE, NO_SPACE};
 use crate::histories::parse_segment;
@@ -130,6 +130,7 @@ impl Standby {
                 return without_primary(instance, answers, report(State::Waiting)).map(|()| Pace::Changing);
             }
         };
+        retention::observe(instance, seen.status.lsn, &seen.followers);
         let upstream = self.upstream.as_mut().expect("it has just answered");
         let wanted = instance.stream_from(&upstream.answer.name, &instance.name, true);
         let lag = seen.status.lsn.saturating_sub(status.lsn);

@@ -57,7 +57,7 @@ fn stop(instance: &Instance) -> io::Result<()> {
 fn forget(instance: &Instance) -> io::Result<()> {
     if instance.membership().is_some() {
         instance.durable.clear(Durable::Member)?;
-        [Durable::Password, Durable::Original, Durable::Archived]
+        [Durable::Password, Durable::Original, Durable::Archived, Durable::Retention]
             .into_iter()
             .try_for_each(|it| instance.durable.clear(it))?;
         notes::remove(&instance.settings_file())?;
