@@ -118,7 +118,9 @@ impl Grader<'_> {
             "join" => on_each(&|it| {
                 matches!(it, Kind::Start | Kind::Split | Kind::Freeze | Kind::Roll | Kind::Fenced)
             }),
-            "attribute" if cause.contains("systole-link-") || cause.contains("systole-gateway-") => {
+            "attribute"
+                if ["systole-link-", "its carrier", "gateway"].iter().any(|it| cause.contains(it)) =>
+            {
                 on_each(&Kind::cuts_clients_off)
             }
             "request" if cause.contains("package upgrade") => on_each(&|it| it == Kind::ServiceUpgrade),

@@ -16,6 +16,20 @@ pub const RETURNING: &str = "returning";
 /// Milliseconds without a carrier after which the node that has the address reports [`DOWN`].
 pub const LOSS_DELAY: u64 = 1500;
 
+const LOST: &str = "has no carrier";
+const BACK: &str = "has a carrier again";
+
+/// The text of the daemon's event about a link.
+pub fn event(interface: &str, address: &str, has_carrier: bool) -> String {
+    format!("{interface}, the link of {address}, {}", if has_carrier { BACK } else { LOST })
+}
+
+/// The address of an [`event`], and whether its link has a carrier.
+pub fn parse_event(text: &str) -> Option<(&str, bool)> {
+    let (address, state) = text.split_once(", the link of ")?.1.split_once(", ")?;
+    [LOST, BACK].contains(&state).then_some((address, state == BACK))
+}
+
 /// The agents of floating addresses on a local interface.
 pub fn is_address_agent(kind: &str) -> bool {
     matches!(kind, "IPaddr2" | "IPaddr" | "IPv6addr")

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use cib::client_link::{DOWN, LINK_PREFIX};
 use cib::mask::Mask;
 use cib::value::Role;
 use scheduler::model::{Model, Resource, ResourceId};
@@ -74,6 +75,7 @@ impl Context {
         self.learn_references(document, "tags");
         self.learn_references(document, "constraints");
         self.learn_families();
+        self.learn_lost_links(model);
         self.state = seen(model);
     }
 
@@ -98,6 +100,18 @@ impl Context {
         service.is_sticky = it.stickiness > cib::value::Score::ZERO;
         service.is_up |=
             !it.failed && serves(model, id) && it.active_on.iter().any(|it| model.nodes[*it].online);
+    }
+
+    /// An address runs, but is down, on a node whose link has no carrier.
+    fn learn_lost_links(&mut self, model: &Model<'_>) {
+        for it in model.resources.values().filter(|it| it.is_primitive() && !it.active_on.is_empty()) {
+            let attribute = format!("{LINK_PREFIX}{}", it.configured_id);
+            let is_lost =
+                |node| model.nodes[node].attributes.get(&*attribute).is_some_and(|it| &**it == DOWN);
+            if let Some(service) = self.services.get_mut(&*it.configured_id) {
+                service.is_up &= !it.active_on.iter().copied().all(is_lost);
+            }
+        }
     }
 
     fn learn_references(&mut self, document: &Document, section: &str) {

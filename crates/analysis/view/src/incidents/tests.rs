@@ -55,6 +55,30 @@ fn a_lost_node_may_serve_until_it_is_fenced_and_a_clone_only_in_its_promoted_rol
 }
 
 #[test]
+fn an_address_is_down_while_its_link_has_no_carrier() {
+    let of = |lines: &str| {
+        let lines = lines.replace("link ", "attribute_changed name=systole-link-web ");
+        summary(&format!("1 start web node1\n{lines}"))
+    };
+    let both = "10000 link node=node2 value=down\n11200 link node=node1 value=down";
+    assert_eq!(
+        of(&format!("{both}\n41200 link node=node1 value=returning")),
+        ["the link of web lost its carrier on node1, node2; web down for 30 s to 32 s"]
+    );
+    assert_eq!(
+        of(&format!(
+            "{both}\n25000 link node=node2 value=returning\n30000 stop web node1\n31200 start web node2"
+        )),
+        ["the link of web lost its carrier on node1, node2; web down for 20 s to 22 s"]
+    );
+    assert_eq!(of("10000 link node=node2 value=down"), ["the link of web lost its carrier on node2"]);
+    assert_eq!(
+        of("10000 link node=node1 value=down"),
+        ["the link of web lost its carrier on node1; web still down after 90 s"]
+    );
+}
+
+#[test]
 fn a_crash_lies_within_the_monitor_interval_unless_it_was_watched_or_in_maintenance() {
     let of = |before: &str, more: &str| {
         summary(&format!(

@@ -116,6 +116,10 @@ pub(super) fn success(operation: &Operation) -> Option<(Verb, String)> {
 }
 
 pub(super) fn attribute(node: &str, name: &str, before: &str, value: &str) -> String {
+    if let Some(id) = name.strip_prefix(cib::client_link::GATEWAY_PREFIX).filter(|_| !value.is_empty()) {
+        let what = if value == "0" { "stopped answering" } else { "answers" };
+        return format!("the gateway of {id} {what} on {node}");
+    }
     match (before, value) {
         ("", "") => format!("the attribute {name} of {node} changed"),
         (_, "") => format!("the attribute {name} of {node} was removed"),

@@ -1,5 +1,7 @@
 //! What `systole incidents` tells about one service, shortened for a message.
 
+use std::time::Duration;
+
 use change::Configuration;
 use client::Client;
 use host::notify::incidents::{Origin, Story};
@@ -13,6 +15,9 @@ use crate::past::Past;
 const MAX_STEPS: usize = 6;
 const MAX_ERROR: usize = 600;
 
+/// A node that is just rejoining may not answer for a while. This node's own record then has to do.
+const OTHER_RECORDS: Duration = Duration::from_secs(3);
+
 /// All incidents on record, oldest first. Their texts are masked.
 pub(super) fn incidents(mut client: Client) -> Option<Vec<Incident>> {
     let cib = Configuration::new(xml::Document::parse(&client.cib(&api::CibQuery::default()).ok()?).ok()?);
@@ -22,7 +27,9 @@ pub(super) fn incidents(mut client: Client) -> Option<Vec<Incident>> {
         changes: client.changes(&api::ChangesQuery::default()).unwrap_or_default().into(),
         ..Context::default()
     };
-    let events = client.cluster_events().ok()?.events;
+    client.set_timeout(OTHER_RECORDS);
+    let own = || Some(super::connect()?.past_events().ok()?.0);
+    let events = client.cluster_events().ok().map(|it| it.events).or_else(own)?;
     Some(Past::of_events_in(context, &events, Some(&cib.document)).incidents(&(0..=u64::MAX)))
 }
 

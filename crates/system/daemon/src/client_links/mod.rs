@@ -179,14 +179,10 @@ impl Reporter {
             deadlines.extend(link.damping.update(has_carrier, role, now));
             let is_down = link.damping.value() == Some(DOWN);
             if is_down != (before == Some(DOWN)) {
-                let (severity, state) = if is_down {
-                    (Severity::Warning, "has no carrier")
-                } else {
-                    (Severity::Notice, "has a carrier again")
-                };
+                let severity = if is_down { Severity::Warning } else { Severity::Notice };
                 self.context
                     .journal
-                    .daemon(severity, format!("{interface}, the link of {}, {state}", watched.resource));
+                    .daemon(severity, cib::client_link::event(&interface, &watched.resource, !is_down));
             }
             link.interface = interface;
         }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::Severity;
 use api::events::{Configured, Data, End, Fence, Joined, Operation, Planned};
+use cib::client_link;
 
 use super::convert::{by, change, difference, known, operation, owned, start};
 use super::runs::{Entry, Membership, Runs};
@@ -30,6 +31,8 @@ struct Translator<'a, 'e> {
     absent: BTreeSet<String>,
     /// Those whose failover has been summed up.
     summarized: BTreeSet<&'e str>,
+    /// The nodes whose own record shows when a link loses its carrier.
+    report_links: BTreeSet<&'e str>,
     /// By node and name: the last value, and when it was set.
     attributes: BTreeMap<(&'e str, &'e str), (&'e str, u64)>,
     /// When an action was last dispatched, by its resource and node.
@@ -54,6 +57,7 @@ pub(super) fn translate<'e>(runs: &Runs<'e>, events: &[Witnessed<'_, 'e>], conte
         stopped: BTreeSet::new(),
         absent: BTreeSet::new(),
         summarized: BTreeSet::new(),
+        report_links: BTreeSet::new(),
         attributes: BTreeMap::new(),
         dispatched: BTreeMap::new(),
         inputs: inputs(events),
@@ -146,7 +150,10 @@ impl<'e> Translator<'_, 'e> {
                 view.members.iter().for_each(|node| self.lose(node, last_seen, Loss::CutOff));
             }
             Data::Configured(change) => self.configured(change),
-            Data::Other if it.entry.event.kind == "daemon" => self.upgrade(writer, message),
+            Data::Other if it.entry.event.kind == "daemon" => {
+                self.upgrade(writer, message);
+                self.carrier(writer, message);
+            }
             _ => {}
         }
     }
@@ -173,6 +180,15 @@ impl<'e> Translator<'_, 'e> {
             began_ms: Some(began_ms),
             outcome: record::Outcome::Ok,
         }));
+    }
+
+    /// The link's attribute comes late, or not at all, if Corosync has lost its network too.
+    fn carrier(&mut self, node: &'e str, message: &str) {
+        if let Some((id, has_carrier)) = client_link::parse_event(message) {
+            self.report_links.insert(node);
+            let value = if has_carrier { client_link::RETURNING } else { client_link::DOWN };
+            self.attribute([node, &format!("{}{id}", client_link::LINK_PREFIX), "", value]);
+        }
     }
 
     /// Corosync delivers nothing while a member is silent, so a result can be much older than its event.
@@ -212,6 +228,8 @@ impl<'e> Translator<'_, 'e> {
             Data::Requested { .. } => {
                 self.add(What::Requested { text: event.message.clone(), resource: None })
             }
+            Data::Attribute { node, name, value: client_link::DOWN }
+                if name.starts_with(client_link::LINK_PREFIX) && self.report_links.contains(node) => {}
             Data::Attribute { node, name, value } => {
                 let before = self.attributes.insert((node, name), (value, self.now)).map_or("", |it| it.0);
                 self.attribute([node, name, before, value]);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::nodes::State;
-use super::{MEMORY, Reader};
+use super::{MEMORY, Reader, links};
 use crate::incidents::causes::Cause;
 use crate::incidents::record::Gap;
 use crate::incidents::{Incident, Kind, Outage, add_line, evidence, outages, words};
@@ -18,9 +18,9 @@ impl Reader<'_> {
             node.incident.into_iter().for_each(|it| self.causes[it].incident.open |= awaits_fencing);
         }
         let mut causes = self.causes;
-        let mut all = Vec::from_iter(
-            self.copies.finish().flat_map(|(id, copies)| outages::of_service(id, copies, gaps, context)),
-        );
+        let mut all = Vec::from_iter(self.copies.finish().flat_map(|(id, copies)| {
+            outages::of_service(id, links::reachable(id, copies, &self.lost_links), gaps, context)
+        }));
         all.sort_by_key(|it| it.began_ms);
         let mut unexplained = Vec::new();
         for outage in all {

@@ -3,6 +3,7 @@
 mod changes;
 mod fencing;
 mod finish;
+mod links;
 mod nodes;
 mod operations;
 mod requests;
@@ -35,6 +36,7 @@ pub fn incidents(record: &Record, context: &Context) -> Vec<Incident> {
         copies: Copies::new(context, &record.gaps),
         promotable: promoted.chain(context.promotable.iter().map(String::as_str)).collect(),
         nodes: BTreeMap::new(),
+        lost_links: Vec::new(),
         quorum_lost: None,
         decided: BTreeMap::new(),
         doubled: BTreeMap::new(),
@@ -71,6 +73,7 @@ struct Reader<'r> {
     copies: Copies<'r>,
     promotable: BTreeSet<&'r str>,
     nodes: BTreeMap<&'r str, nodes::Node<'r>>,
+    lost_links: Vec<links::LostLink>,
     /// Since when there is no quorum.
     quorum_lost: Option<u64>,
     /// The pending changes of each resource, with their incidents.
@@ -87,7 +90,10 @@ impl<'r> Reader<'r> {
             _ => fact.earliest_ms,
         });
         match &fact.what {
-            What::Started(start) => self.started(start),
+            What::Started(start) => {
+                self.forget_links(&start.node);
+                self.started(start);
+            }
             What::Joined { node } => self.joined(node),
             What::ShutdownRequested { node, by } => self.shutdown_requested(node, by),
             What::Left { node } => self.left(node),

@@ -28,7 +28,8 @@ impl Reader<'_> {
         if name == "maintenance" {
             self.maintenance(Some(node), cib::value::is_true(Some(value)));
         }
-        if self.trouble(node).is_some() {
+        let address = name.strip_prefix(cib::client_link::LINK_PREFIX);
+        if address.is_some_and(|it| self.link(it, node, value)) || self.trouble(node).is_some() {
             return;
         }
         if let Some(id) =
