@@ -33,6 +33,13 @@ keeps_wal() { test "$(own_sql "SELECT setting FROM pg_settings WHERE name = 'wal
 # Before 'add': max_wal_size takes all the room, so the agent does not raise wal_keep_size.
 keep_no_extra_wal() { echo 'max_wal_size = 100TB' >>"$(echo /etc/postgresql/*/main)/conf.d/tests.conf"; }
 
+# has_volumes WAL TABLESPACE...: the data directory has links to just these, and each gets its label.
+has_volumes() {
+    local volume
+    test "$(readlink "$(datadir)"/{pg_wal,pg_tblspc/*} | xargs)" = "$*"
+    for volume; do await test -s "$volume.systole/volume.json"; done
+}
+
 # report NODE: what the agent has published there.
 report() { attrd_updater -n postgresql-db -N "$1" -Q; }
 

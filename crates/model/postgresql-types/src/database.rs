@@ -4,6 +4,8 @@ use std::path::{Component, Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use crate::{Root, RootKind};
+
 /// PostgreSQL cuts longer names of standbys.
 const MAX_NAME: usize = 63;
 
@@ -42,9 +44,11 @@ pub struct Layout {
 impl Layout {
     /// A directory beside the data, such as `main.systole`.
     pub fn beside(&self, suffix: &str) -> PathBuf {
-        let mut name = self.datadir.clone().into_os_string();
-        name.push(format!(".{suffix}"));
-        name.into()
+        self.root().beside(suffix)
+    }
+
+    pub fn root(&self) -> Root {
+        Root { kind: RootKind::Data, path: self.datadir.clone() }
     }
 
     /// The agent's own files, and the copies of its repairs.

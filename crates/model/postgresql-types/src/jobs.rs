@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Database, Layout, Member};
+use crate::{Database, Layout, Member, Root};
 
 /// The body of `POST /v1/database`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -72,6 +72,9 @@ pub struct Origin {
     pub major: u32,
     /// Of all databases.
     pub bytes: u64,
+    /// The WAL directory, if that is apart, and the tablespaces. Each has its share of the bytes.
+    #[serde(default)]
+    pub volumes: Vec<(Root, u64)>,
     /// What the copies must have in common, such as the processor and the collation libraries.
     pub platform: BTreeMap<String, String>,
     pub locales: Vec<String>,
@@ -89,6 +92,9 @@ pub struct Checked {
     /// The instance that would be set aside.
     pub instance: Option<PathBuf>,
     pub has_user_data: bool,
+    /// How many volumes the host has heard of. A program of release 0.6.0 on the way drops them.
+    #[serde(default)]
+    pub volumes: usize,
     /// By the name of each other member.
     pub routes: BTreeMap<String, Route>,
 }
@@ -106,6 +112,8 @@ pub struct Bundle {
     pub system_id: String,
     pub password_file: String,
     pub files: Vec<ConfigFile>,
+    #[serde(default)]
+    pub volumes: Vec<Root>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

@@ -6,10 +6,12 @@ mod database;
 pub mod jobs;
 mod report;
 mod risks;
+mod storage;
 
 pub use database::{Database, Layout, Member};
 pub use report::{Commits, Problem, Report, State};
 pub use risks::{StuckArchiver, Subscription, Subscriptions};
+pub use storage::{LayoutFault, Root, RootKind, StorageRisk};
 
 /// The agent's provider and type, in the class `ocf`.
 pub const PROVIDER: &str = "systole";

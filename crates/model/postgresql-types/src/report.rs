@@ -10,7 +10,7 @@
 
 use std::fmt;
 
-use crate::{StuckArchiver, Subscriptions};
+use crate::{StorageRisk, StuckArchiver, Subscriptions};
 
 /// The longest text of a problem, in characters.
 const MAX_TEXT: usize = 400;
@@ -74,6 +74,10 @@ named! {
         Foreign = "foreign",
         /// The host has no copy of this database.
         Missing = "missing",
+        /// The WAL directory or a tablespace of this copy is not there.
+        MissingVolume = "missing-volume",
+        /// A tablespace of the primary has no directory here.
+        MissingDirectory = "missing-directory",
         LowSpace = "low-space",
         /// The server refuses the agent's login.
         LockedOut = "locked-out",
@@ -97,6 +101,7 @@ pub struct Report {
     pub lag: u64,
     /// Of a copy, in percent.
     pub progress: Option<u8>,
+    pub storage: Vec<StorageRisk>,
     pub archiver: Option<StuckArchiver>,
     /// Only the primary reports them.
     pub subscriptions: Subscriptions,
@@ -132,6 +137,10 @@ impl Problem {
             Problem::Missing => format!(
                 "mount the file system and run 'pcs resource cleanup', or run 'systole database rebuild {node}' if the host was reinstalled"
             ),
+            Problem::MissingVolume => format!(
+                "mount its file system on {node}, and the agent continues. If the disk is lost, mount a new one; then {rebuild}"
+            ),
+            Problem::MissingDirectory => format!("do that on {node}, and the agent continues"),
             Problem::LowSpace => format!("free space on {node}"),
             Problem::LockedOut => {
                 format!("restore the role 'systole', and its lines in pg_hba.conf on {node}")
@@ -152,6 +161,7 @@ impl Report {
             commits: None,
             lag: 0,
             progress: None,
+            storage: Vec::new(),
             archiver: None,
             subscriptions: Subscriptions::default(),
             problem: None,
@@ -182,6 +192,7 @@ impl Report {
                 ("commits", name) => report.commits = Commits::parse(name),
                 ("lag", number) => report.lag = number.parse().unwrap_or(0),
                 ("progress", number) => report.progress = number.parse().ok(),
+                ("storage", value) => report.storage.extend(value.split(';').filter_map(StorageRisk::parse)),
                 ("archiver", value) => report.archiver = StuckArchiver::parse(value),
                 ("subscriptions", value) => report.subscriptions = Subscriptions::parse(value),
                 ("problem", name) => {
@@ -203,6 +214,7 @@ impl fmt::Display for Report {
             self.commits.map(|it| format!("commits={}", it.name())),
             (self.lag > 0).then(|| format!("lag={}", self.lag)),
             self.progress.map(|it| format!("progress={it}")),
+            StorageRisk::word_of(&self.storage).map(|it| format!("storage={it}")),
             self.archiver.as_ref().map(|it| format!("archiver={}", it.word())),
             self.subscriptions.word().map(|it| format!("subscriptions={it}")),
             self.problem.as_ref().map(|(problem, text)| format!("problem={}: {text}", problem.name())),

@@ -93,7 +93,7 @@ impl Subscriptions {
 }
 
 /// Percent-encodes all that could end a word or a part of it.
-fn encode(text: &str) -> String {
+pub(crate) fn encode(text: &str) -> String {
     let encode_byte = |byte: u8| match byte.is_ascii_alphanumeric() || b"._-".contains(&byte) {
         true => char::from(byte).to_string(),
         false => format!("%{byte:02X}"),
@@ -101,7 +101,7 @@ fn encode(text: &str) -> String {
     text.bytes().map(encode_byte).collect()
 }
 
-fn decode(text: &str) -> String {
+pub(crate) fn decode(text: &str) -> String {
     let mut parts = text.split('%');
     let mut bytes = Vec::from(parts.next().unwrap_or_default());
     for (digits, rest) in parts.filter_map(|it| it.split_at_checked(2)) {

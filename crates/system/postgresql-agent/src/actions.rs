@@ -136,7 +136,7 @@ fn obstacle(instance: &Instance) -> io::Result<Option<(Problem, String)>> {
         )));
     }
     Ok(match instance.condition()? {
-        Condition::Foreign(why) if !instance.durable.has(Durable::Swap) => Some((Problem::Foreign, why)),
+        Condition::Foreign(why) => Some((Problem::Foreign, why)),
         _ => None,
     })
 }
@@ -147,10 +147,14 @@ fn start_standby(instance: &Instance) -> Result<(), Failure> {
         return Err(Failure(ERROR, format!("{text}: {}", problem.remedy(&instance.name))));
     }
     server::stop(&instance.layout().datadir, seconds(60))?;
-    let is_usable = !instance.durable.has(Durable::Swap) && instance.condition()? == Condition::Usable;
+    let is_usable = instance.condition()? == Condition::Usable;
     let state = match is_usable.then(|| server::launch(instance)) {
         Some(Ok(())) => State::Recovering,
-        Some(Err(error)) if instance.free_space() >= NO_SPACE && !instance.durable.has(Durable::Unproven) => {
+        Some(Err(error))
+            if instance.free_space() >= NO_SPACE
+                && !instance.durable.has(Durable::Unproven)
+                && !job::explains_exit(instance) =>
+        {
             instance.volatile.clear(Volatile::Role)?;
             return Err(error.into());
         }

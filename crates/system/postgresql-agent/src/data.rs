@@ -5,13 +5,15 @@ use std::fs;
 use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use postgresql_rule::{Marks, Position, parse_lsn};
+use postgresql_types::{Root, RootKind};
 
 use crate::instance::Instance;
 use crate::notes::{self, Durable, named, names_in};
 use crate::process::{self, seconds};
+use crate::storage::{self, Presence, layout, swap};
 
 /// With less free space, commits are about to fail. PostgreSQL needs a new WAL segment of 16 MiB at a time.
 pub const LOW_SPACE: u64 = 64 << 20;
@@ -24,6 +26,8 @@ pub enum Condition {
     Usable,
     /// It is ours, and needs a new copy.
     Damaged,
+    /// Why nothing may be started or deleted until a volume is back.
+    Missing(String),
     /// Why nothing may touch it.
     Foreign(String),
 }
@@ -42,6 +46,8 @@ pub struct Control {
     pub system_id: String,
     pub state: String,
     pub checkpoint_timeline: u32,
+    /// Where a recovery would begin.
+    pub redo: u64,
     /// How far the server has to replay before it is consistent.
     pub consistent: Position,
     pub segment_size: u64,
@@ -63,6 +69,7 @@ impl Control {
             system_id: field("Database system identifier")?.to_owned(),
             state: field("Database cluster state")?.to_owned(),
             checkpoint_timeline: field("Latest checkpoint's TimeLineID")?.parse().ok()?,
+            redo: parse_lsn(field("Latest checkpoint's REDO location")?)?,
             consistent: Position {
                 timeline: field("Min recovery ending loc's timeline")?.parse().ok()?,
                 lsn: parse_lsn(field("Minimum recovery ending location")?)?,
@@ -87,8 +94,15 @@ impl Instance {
     pub fn condition(&self) -> io::Result<Condition> {
         let (datadir, has) = (&self.layout().datadir, |file| self.data(file).exists());
         let foreign = |why| Ok(Condition::Foreign(format!("{} {why}", datadir.display())));
-        if names_in(datadir)?.is_empty() || self.durable.has(Durable::Broken) {
-            return Ok(Condition::Damaged);
+        let storage = self.storage();
+        let fault = match storage.presence() {
+            Ok(Presence::Whole) => None,
+            Ok(Presence::Emptied(_)) => Some(Condition::Damaged),
+            Ok(Presence::Missing(why)) => Some(Condition::Missing(why)),
+            Err(error) => Some(Condition::Missing(format!("its volumes are unknown: {error}"))),
+        };
+        if names_in(datadir)?.is_empty() || self.durable.has(Durable::Broken) || swap::is_pending(&storage) {
+            return Ok(fault.unwrap_or(Condition::Damaged));
         }
         if has("recovery.signal") || has("backup_label") && !self.durable.has(Durable::Unproven) {
             return foreign("was restored from a backup");
@@ -99,14 +113,16 @@ impl Instance {
             );
         }
         if !has("global/pg_control") || !has("PG_VERSION") || !has("pg_wal") {
-            return Ok(Condition::Damaged);
+            return Ok(fault.unwrap_or(Condition::Damaged));
         }
         match self.control() {
             Ok(control) if self.membership().is_some_and(|it| it.system_id == control.system_id) => {
-                Ok(Condition::Usable)
+                Ok(fault.unwrap_or(Condition::Usable))
             }
             Ok(_) => foreign("has the data of another database"),
-            Err(error) if error.kind() == io::ErrorKind::InvalidData => Ok(Condition::Damaged),
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                Ok(fault.unwrap_or(Condition::Damaged))
+            }
             Err(error) => Err(error),
         }
     }
@@ -121,18 +137,27 @@ impl Instance {
         Ok(Marks::of_slots(names_in(&self.data("pg_replslot"))?.iter().map(String::as_str)))
     }
 
-    /// In bytes; if that is unknown, enough.
+    /// The directory with the least free space, and its free bytes; if those are unknown, enough.
+    fn fullest(&self) -> (PathBuf, u64) {
+        let datadir = &self.layout().datadir;
+        let own = free_space(datadir).or_else(|_| free_space(&self.durable.directory)).unwrap_or(u64::MAX);
+        let volumes = storage::volumes_of(datadir).unwrap_or_default().into_iter().filter_map(|root| {
+            // a server can be promoted with a full tablespace
+            let least = if root.kind == RootKind::Tablespace { NO_SPACE } else { 0 };
+            let free = free_space(&root.path).ok()?.max(least);
+            Some((root.path, free))
+        });
+        volumes.fold((datadir.clone(), own), |fullest, it| if it.1 < fullest.1 { it } else { fullest })
+    }
+
+    /// In bytes, on the fullest of its file systems.
     pub fn free_space(&self) -> u64 {
-        free_space(&self.data("pg_wal")).or_else(|_| free_space(&self.durable.directory)).unwrap_or(u64::MAX)
+        self.fullest().1
     }
 
     /// Without the exact figure, which would change the report all the time.
     pub fn space_text(&self) -> String {
-        format!(
-            "less than {} are free for {}",
-            postgresql_types::size(LOW_SPACE),
-            self.layout().datadir.display()
-        )
+        format!("less than {} are free for {}", postgresql_types::size(LOW_SPACE), self.fullest().0.display())
     }
 }
 
@@ -152,41 +177,29 @@ pub fn room_for(bytes: u64) -> u64 {
     bytes + bytes / 10 + 2 * LOW_SPACE
 }
 
-/// Why a repair could not put another directory in the place of this one.
-pub fn layout_fault(datadir: &Path) -> Option<String> {
-    let escaped = datadir.to_string_lossy().replace('\\', "\\134").replace(' ', "\\040");
-    let mounts = fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
-    let is_mounted = |target: &str| target == escaped || target.starts_with(&format!("{escaped}/"));
-    let device = |path: &Path| fs::metadata(path).ok().map(|it| it.dev());
-    let is_apart = device(datadir).is_some_and(|own| datadir.parent().and_then(device) != Some(own));
-    let what = if datadir.is_symlink() {
-        "is a symbolic link"
-    } else if is_apart || mounts.lines().filter_map(|it| it.split(' ').nth(4)).any(is_mounted) {
-        "is a mount point or contains one"
-    } else if datadir.join("pg_wal").is_symlink() {
-        "has its WAL in another directory"
-    } else if names_in(&datadir.join("pg_tblspc")).is_ok_and(|it| !it.is_empty()) {
-        "has tablespaces"
-    } else {
-        return None;
-    };
-    Some(format!("{} {what}, so a repair could not replace it", datadir.display()))
+/// Whether this directory and all above it are root's.
+pub fn is_roots(directory: &Path) -> bool {
+    directory.ancestors().all(|it| fs::symlink_metadata(it).map_or(true, |it| it.uid() == 0))
 }
 
 /// Whether only root may change this directory. Root then does that in the place of the owner.
 fn needs_root(error: &io::Error, directory: &Path) -> bool {
-    let is_safe = |it: &Path| fs::symlink_metadata(it).map_or(true, |it| it.uid() == 0);
-    error.kind() == io::ErrorKind::PermissionDenied && directory.ancestors().all(is_safe)
+    error.kind() == io::ErrorKind::PermissionDenied && is_roots(directory)
 }
 
-/// Renames the data directory, or another directory to it.
-pub fn rename(from: &Path, to: &Path, datadir: &Path) -> io::Result<()> {
+/// Renames a root, or another directory to it.
+pub fn rename(from: &Path, to: &Path, root: &Root) -> io::Result<()> {
+    // the owner chooses the path of a volume, so root moves only the owner's directories, and only where the owner has had one
+    let is_owners = root.kind == RootKind::Data
+        || layout::is_own_directory(from) && (from == root.path || layout::is_own_directory(&root.state()));
     match fs::rename(from, to) {
-        Err(error) if datadir.parent().is_some_and(|it| needs_root(&error, it)) => {
+        Err(error) if is_owners && root.path.parent().is_some_and(|it| needs_root(&error, it)) => {
             process::text(process::as_root("mv").arg("-T").args([from, to]), seconds(60)).map(drop)
         }
         // overlayfs cannot rename a directory of its lower layer
-        Err(error) if error.kind() == io::ErrorKind::CrossesDevices && layout_fault(datadir).is_none() => {
+        Err(error)
+            if error.kind() == io::ErrorKind::CrossesDevices && layout::place_fault(root, &[]).is_none() =>
+        {
             process::text(process::as_owner("mv").arg("-T").args([from, to]), seconds(3600)).map(drop)
         }
         renamed => renamed.map_err(named(from)),

@@ -22,6 +22,7 @@ mod server;
 mod settings;
 mod setup;
 mod slow_logins;
+mod storage;
 mod subscriptions;
 mod unit;
 mod vote;

@@ -67,6 +67,9 @@ fn examine(instance: &Instance, timeout: Duration) -> io::Result<u8> {
     let Some(postmaster) = server::postmaster(datadir) else {
         return match role {
             _ if is_with_job() || matches!(role, Some(Role::Starting | Role::Repair)) => Ok(SUCCESS),
+            Some(Role::Standby) if job::explains_exit(instance) => {
+                instance.set_role(Role::Repair).map(|()| SUCCESS)
+            }
             None if server::processes(datadir).is_empty() => Ok(NOT_RUNNING),
             _ => failed("the server has exited"),
         };

@@ -6,6 +6,8 @@ use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use serde::de::DeserializeOwned;
+
 /// Beside the data directory, so that no backup or repair carries them. Later releases read them too.
 #[derive(Clone, Copy)]
 pub enum Durable {
@@ -20,8 +22,12 @@ pub enum Durable {
     Broken,
     /// The data comes from a repair, and has not streamed yet.
     Unproven,
-    /// The new copy is complete.
+    /// The new copy is complete, in the directories that this note lists.
     Swap,
+    /// The same for a copy that release 0.6.0 has made, which has only the data directory.
+    EarlierSwap,
+    /// The list of the WAL directory and the tablespaces.
+    Volumes,
     /// The last WAL segment that is known to be archived.
     Archived,
     /// The present `wal_keep_size`, which `server.conf` includes.
@@ -68,7 +74,9 @@ impl Note for Durable {
             Durable::Signal => "signal",
             Durable::Broken => "broken",
             Durable::Unproven => "unproven",
-            Durable::Swap => "swap",
+            Durable::Swap => "swap.json",
+            Durable::EarlierSwap => "swap",
+            Durable::Volumes => "volumes.json",
             Durable::Archived => "archived",
             Durable::Retention => "retention.conf",
         }
@@ -112,6 +120,19 @@ impl<N: Note> Notes<N> {
 
     pub fn get(&self, note: N) -> Option<String> {
         fs::read_to_string(self.path(note)).ok()
+    }
+
+    /// A note in JSON, whose field `format` must have this value. Only a missing file gives `None`.
+    pub fn read<T: DeserializeOwned>(&self, note: N, format: u32) -> io::Result<Option<T>> {
+        let path = self.path(note);
+        let parse = |bytes: Vec<u8>| match serde_json::from_slice::<serde_json::Value>(&bytes)? {
+            value if value["format"] == format => Ok(serde_json::from_value(value)?),
+            _ => Err(io::Error::new(io::ErrorKind::InvalidData, "it has the format of a later release")),
+        };
+        match fs::read(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            bytes => bytes.and_then(parse).map(Some).map_err(named(&path)),
+        }
     }
 
     pub fn has(&self, note: N) -> bool {

@@ -112,6 +112,7 @@ fn attempts(instance: &Instance, deadline: Instant) -> Result<Commits, Obstacle>
 
 /// Adds another member to `excluded` if a step fails there.
 fn attempt(instance: &Instance, excluded: &mut Vec<String>, deadline: Instant) -> Result<Commits, Obstacle> {
+    instance.storage().require_whole().map_err(|it| (Problem::MissingVolume, it.to_string()))?;
     if instance.free_space() < NO_SPACE {
         return Err((Problem::LowSpace, instance.space_text()));
     }

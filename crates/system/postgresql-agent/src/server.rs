@@ -127,6 +127,7 @@ pub fn stop(datadir: &Path, timeout: Duration) -> io::Result<()> {
 pub fn launch(instance: &Instance) -> io::Result<()> {
     let datadir = &instance.layout().datadir;
     stop(datadir, Duration::ZERO)?;
+    instance.storage().require_whole()?;
     // the id in it may belong to another process by now
     notes::remove(&instance.data("postmaster.pid"))?;
     if instance.durable.has(Durable::Signal) {

@@ -120,7 +120,7 @@ impl Instance {
 }
 
 /// Lines of `NAME = value` or `NAME = 'value'`.
-fn variables(text: &str) -> Vec<(String, String)> {
+pub fn variables(text: &str) -> Vec<(String, String)> {
     let variable = |line: &str| {
         let (name, value) = line.split_once('=').map(|(name, value)| (name.trim(), value.trim()))?;
         let value = match value.strip_prefix('\'') {

@@ -120,4 +120,5 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     ),
     (74, &[Warning], "The user of a service on shared storage has different numbers on two hosts."),
     (75, &[Warning], "The removal of a replicated database has not finished."),
+    (79, &[Warning], "The storage of a replicated database hinders the repair of a copy."),
 ];

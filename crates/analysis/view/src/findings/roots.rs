@@ -268,7 +268,11 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
             (Subject::Node(node), Rank::Diagnosis)
         }
         Cause::Database {
-            trouble: DatabaseTrouble::Archiver | DatabaseTrouble::Subscription | DatabaseTrouble::Removal,
+            trouble:
+                DatabaseTrouble::Archiver
+                | DatabaseTrouble::Storage
+                | DatabaseTrouble::Subscription
+                | DatabaseTrouble::Removal,
             ..
         } => {
             return None;

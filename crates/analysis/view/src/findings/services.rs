@@ -96,6 +96,9 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
         Cause::Database { trouble: DatabaseTrouble::Archiver, .. } => {
             (68, "backups lack the newer commits, and the WAL fills the disk")
         }
+        Cause::Database { trouble: DatabaseTrouble::Storage, .. } => {
+            (79, "a copy that fails or falls behind stays out for longer, or for good")
+        }
         Cause::Database { trouble: DatabaseTrouble::Subscription, .. } => {
             (69, "it confirms rows before a standby has them, and the publisher does not send them again")
         }

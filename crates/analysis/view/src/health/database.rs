@@ -327,6 +327,15 @@ impl Database {
         self.primary().into_iter().chain(self.standbys()).filter_map(of_member).collect()
     }
 
+    fn storage_risks(&self) -> Vec<Cause> {
+        let all = self.members.iter().filter_map(|it| Some((&it.node, it.current()?)));
+        let all = all.flat_map(|(node, report)| report.storage.iter().map(move |risk| (node, risk)));
+        Vec::from_iter(all.map(|(node, risk)| {
+            let text = format!("{} on {node}: {}", self.id, risk.text());
+            self.cause(node, DatabaseTrouble::Storage, text, &risk.remedy(node))
+        }))
+    }
+
     fn unsafe_subscriptions(&self) -> Vec<Cause> {
         let Some((primary, report)) = self.primary().and_then(|it| Some((it, it.current()?))) else {
             return Vec::new();
@@ -363,8 +372,13 @@ impl Database {
 
     /// What endangers its data although it works.
     pub fn data_risks(&self) -> Vec<Cause> {
-        [self.stuck_archivers(), self.unsafe_subscriptions(), Vec::from_iter(self.unfinished_removal())]
-            .concat()
+        [
+            self.stuck_archivers(),
+            self.storage_risks(),
+            self.unsafe_subscriptions(),
+            Vec::from_iter(self.unfinished_removal()),
+        ]
+        .concat()
     }
 
     /// A line for each member.

@@ -266,6 +266,8 @@ pub enum DatabaseTrouble {
     Unknown,
     /// The server does not archive its WAL.
     Archiver,
+    /// A repair of a copy would be impossible, or need a whole copy without cause.
+    Storage,
     /// A failover can lose rows of a logical subscription.
     Subscription,
     /// `systole database remove` has begun, and has not finished.

@@ -51,7 +51,11 @@ impl Cause {
         match self {
             // the service and its node work
             Cause::Database {
-                trouble: DatabaseTrouble::Archiver | DatabaseTrouble::Subscription | DatabaseTrouble::Removal,
+                trouble:
+                    DatabaseTrouble::Archiver
+                    | DatabaseTrouble::Storage
+                    | DatabaseTrouble::Subscription
+                    | DatabaseTrouble::Removal,
                 ..
             } => false,
             Cause::Fencing { .. }

@@ -91,6 +91,13 @@ impl Survey {
         let mut survey = Survey { origin: *origin, hosts: BTreeMap::new() };
         for reply in hosts::ask(session, nodes, job)? {
             let checked = match reply.outcome {
+                Ok(Outcome::Checked(checked)) if checked.volumes != survey.origin.volumes.len() => Checked {
+                    errors: vec![
+                        "a WAL directory or tablespaces need a newer release than 0.6.0: upgrade systole and systole-postgresql"
+                            .to_owned(),
+                    ],
+                    ..checked
+                },
                 Ok(Outcome::Checked(checked)) => checked,
                 other => Checked { errors: Vec::from_iter(other.err()), ..Checked::default() },
             };

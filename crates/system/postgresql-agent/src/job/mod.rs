@@ -2,10 +2,13 @@
 //! next action, or when the monitors stop, as they do in maintenance.
 
 mod backlog;
+mod copy;
+mod logs;
 mod primary;
 mod repair;
 mod retention;
 mod standby;
+mod volumes;
 
 use std::fs::{File, TryLockError};
 use std::io;
@@ -22,7 +25,7 @@ use crate::process::{self, seconds, wait_for};
 use crate::query::{Access, Server, Status};
 use crate::{monitor, server};
 
-pub use repair::finish_swap;
+pub use volumes::explains_exit;
 
 /// Has the database and the member's name, as JSON.
 const VARIABLE: &str = "SYSTOLE_POSTGRESQL_JOB";

@@ -34,6 +34,7 @@ pub struct Primary {
     /// Since when too few standbys stream.
     short_since: Option<Instant>,
     backlog: Backlog,
+    volumes: super::volumes::Watch,
     risks_examined: Option<Instant>,
     stuck_archiver: Option<StuckArchiver>,
     subscriptions: Subscriptions,
@@ -96,7 +97,7 @@ impl Primary {
         let examined = is_time_for_risks(&mut self.risks_examined)
             .then(|| self.examine_risks(instance, own, status, timeline, is_writable));
         // the report and the score are published also after an error in that
-        publish(instance, self.report(status, commits));
+        publish(instance, Report { storage: self.volumes.risks(instance), ..self.report(status, commits) });
         examined.transpose()?;
         if !status.marks.has(Mark::Backlog) {
             archive::note_progress(instance, &mut own.session)?;
@@ -215,6 +216,9 @@ fn reconnect(instance: &Instance, partner: &str) -> io::Result<Server> {
 
 /// A primary that is short of space scores less than a standby with room, and more than one without.
 fn publish(instance: &Instance, report: Report) {
+    if let Some(text) = super::volumes::fault(instance) {
+        return instance.publish(&report.with_problem(Problem::MissingVolume, text), Some(STANDBY_SCORE / 2));
+    }
     if instance.free_space() < LOW_SPACE {
         return instance.publish(
             &report.with_problem(Problem::LowSpace, instance.space_text()),

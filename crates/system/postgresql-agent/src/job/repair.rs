@@ -3,19 +3,21 @@
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader};
 use std::os::fd::AsFd;
-use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use postgresql_rule::{Answer, CopyStep, Rule};
-use postgresql_types::{Problem, Report, State, size};
+use postgresql_types::{LayoutFault, Problem, Report, State};
 
-use super::Backoff;
-use crate::data::{self, Condition, layout_fault, remove_directory};
+use super::copy::{self, Plan};
+use super::{Backoff, logs, volumes};
+use crate::data::{self, Condition};
 use crate::instance::{Instance, Role};
-use crate::notes::{self, Durable, Volatile, names_in};
+use crate::notes::{self, Durable, Volatile};
 use crate::process::seconds;
+use crate::promote::Obstacle;
 use crate::query::{Access, Server};
 use crate::server;
+use crate::storage::{layout, swap};
 
 /// After so many complete copies of one primary that have not led to streaming, the cause is not in the data.
 const USELESS_COPIES: u32 = 2;
@@ -35,51 +37,12 @@ pub struct Repairs {
     holder: Option<Server>,
 }
 
-fn new_copy(instance: &Instance) -> PathBuf {
-    instance.durable.directory.join("new")
-}
-
-fn old_copy(instance: &Instance) -> PathBuf {
-    instance.durable.directory.join("old")
-}
-
-/// Puts a complete new copy in the place of the data, also after a crash. An incomplete one is deleted.
-pub fn finish_swap(instance: &Instance) -> io::Result<()> {
-    if !instance.durable.has(Durable::Swap) {
-        return remove_directory(&new_copy(instance));
-    }
-    if new_copy(instance).exists() {
-        set_aside(instance)?;
-    }
-    install(instance)
-}
-
-/// One old copy is kept. Data that an earlier repair has left, and that never streamed, does not replace it.
-fn set_aside(instance: &Instance) -> io::Result<()> {
-    let (datadir, old) = (&instance.layout().datadir, old_copy(instance));
-    if names_in(datadir)?.is_empty() {
-        return Ok(());
-    }
-    let is_worthless =
-        old.exists() && (instance.durable.has(Durable::Unproven) || instance.durable.has(Durable::Broken));
-    let target = if is_worthless { instance.durable.directory.join("discarded") } else { old };
-    remove_directory(&target)?;
-    data::rename(datadir, &target, datadir)
-}
-
-fn install(instance: &Instance) -> io::Result<()> {
-    let datadir = &instance.layout().datadir;
-    if new_copy(instance).exists() {
-        data::rename(&new_copy(instance), datadir, datadir)?;
-    }
-    instance.durable.set(Durable::Unproven, "")?;
-    instance.durable.clear(Durable::Broken)?;
-    instance.durable.clear(Durable::Swap)?;
-    remove_directory(&instance.durable.directory.join("discarded"))
-}
-
 /// Runs a repair program, which holds the job's lock too. `on_progress` gets each of its percentages.
-fn run(instance: &Instance, command: &mut Command, mut on_progress: impl FnMut(u8)) -> io::Result<()> {
+pub(super) fn run(
+    instance: &Instance,
+    command: &mut Command,
+    mut on_progress: impl FnMut(u8),
+) -> io::Result<()> {
     let lock = File::from(io::stdin().as_fd().try_clone_to_owned()?);
     let mut child = command.stdin(lock).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?;
     let mut error = None;
@@ -104,7 +67,7 @@ fn stop_server(instance: &Instance, state: State) -> io::Result<()> {
     Ok(())
 }
 
-fn source(instance: &Instance, primary: &Upstream) -> String {
+pub(super) fn source(instance: &Instance, primary: &Upstream) -> String {
     let more = [("dbname", "postgres"), ("target_session_attrs", "primary"), ("connect_timeout", "10")];
     instance.conninfo(&primary.answer.name, "systole-repair", &more)
 }
@@ -139,6 +102,7 @@ impl Repairs {
         let is_due = Backoff::read(instance, Volatile::Repairs).is_none_or(|it| it.is_over);
         let obstacle = match instance.condition()? {
             Condition::Foreign(why) => report.clone().with_problem(Problem::Foreign, why),
+            Condition::Missing(why) => report.clone().with_problem(Problem::MissingVolume, why),
             _ if !is_due || !instance.is_managed() => self.with_failure(instance, report.clone()),
             _ => return Ok(true),
         };
@@ -151,6 +115,10 @@ impl Repairs {
             return self.copy(instance, primary, report, "a rewind has not helped").map(drop);
         }
         if !self.may_begin(instance, primary, &report)? {
+            return Ok(());
+        }
+        if let Some((problem, text)) = against_rewind(instance, primary)? {
+            instance.publish(&report.with_problem(problem, text), None);
             return Ok(());
         }
         instance.log(format!("rewinding from {}", primary.answer.name));
@@ -181,15 +149,21 @@ impl Repairs {
         if !self.may_begin(instance, primary, &report)? {
             return Ok(false);
         }
-        let useless = format!("{why}, also after {USELESS_COPIES} new copies");
-        if let Some(text) =
-            layout_fault(&instance.layout().datadir).or((self.copies >= USELESS_COPIES).then_some(useless))
-        {
-            instance.publish(&report.with_problem(Problem::RepairStopped, text), None);
-            return Ok(false);
-        }
+        let useless = (Problem::RepairStopped, format!("{why}, also after {USELESS_COPIES} new copies"));
+        let plan =
+            match if self.copies < USELESS_COPIES { Plan::make(instance, primary) } else { Ok(Err(useless)) }
+            {
+                Ok(Err((problem, text))) => {
+                    instance.publish(&report.with_problem(problem, text), None);
+                    return Ok(false);
+                }
+                Ok(Ok(plan)) => Ok(plan),
+                Err(error) => Err(error),
+            };
         instance.log(format!("copying from {}: {why}", primary.answer.name));
-        let copied = make_room(instance, primary).and_then(|()| self.replace_data(instance, primary));
+        let copied = plan.and_then(|plan| {
+            plan.make_room(instance, primary).and_then(|()| self.replace_data(instance, primary, &plan))
+        });
         match copied {
             Ok(()) => {
                 self.copies += 1;
@@ -202,16 +176,16 @@ impl Repairs {
         }
     }
 
-    fn replace_data(&mut self, instance: &Instance, primary: &Upstream) -> io::Result<()> {
+    fn replace_data(&mut self, instance: &Instance, primary: &Upstream, plan: &Plan) -> io::Result<()> {
         for step in Rule::COMPLETE.copy_steps() {
             match step {
                 CopyStep::StopServer => stop_server(instance, State::Copying)?,
                 CopyStep::Fetch => {
-                    fetch(instance, primary)?;
+                    plan.fetch(instance, primary)?;
                     self.holder = hold_wal(instance, primary).ok();
                 }
-                CopyStep::SetAside => set_aside(instance)?,
-                CopyStep::Install => install(instance)?,
+                CopyStep::SetAside => swap::set_aside(&instance.storage(), &mut data::rename)?,
+                CopyStep::Install => swap::install(&instance.storage(), &mut data::rename)?,
             }
         }
         Ok(())
@@ -241,6 +215,21 @@ impl Repairs {
     }
 }
 
+/// `pg_rewind` deletes all files in a volume that the primary lacks, and creates no directory for a tablespace.
+fn against_rewind(instance: &Instance, primary: &mut Upstream) -> io::Result<Option<Obstacle>> {
+    let (own, awaited) = (instance.storage().volumes()?, volumes::awaited(instance, &mut primary.server)?);
+    if let Some(obstacle) = volumes::provide(instance, &awaited) {
+        return Ok(Some(obstacle));
+    }
+    for root in awaited.iter().filter(|it| !own.contains(it)) {
+        if let Some(obstacle) = copy::occupied(instance, root)? {
+            return Ok(Some(obstacle));
+        }
+    }
+    let shared = own.iter().find(|it| layout::is_shared(it));
+    Ok(shared.map(|it| (Problem::RepairStopped, LayoutFault::Shared.text(it))))
+}
+
 fn rewind(instance: &Instance, primary: &Upstream) -> io::Result<()> {
     let (control, own) = (instance.control()?, instance.stored_timeline()?);
     let is_15 = fs::read_to_string(instance.data("PG_VERSION"))?.trim() == "15";
@@ -252,12 +241,13 @@ fn rewind(instance: &Instance, primary: &Upstream) -> io::Result<()> {
     if !is_recorded {
         return Err(io::Error::other("the control file does not show how far this copy has diverged"));
     }
+    instance.storage().require_whole()?;
     instance.durable.set(Durable::Broken, "")?;
     let mut command = instance.program("pg_rewind");
     command
         .args(["--no-ensure-shutdown", "--source-server", &source(instance, primary), "-D"])
         .arg(&instance.layout().datadir);
-    run(instance, &mut command, |_| {})?;
+    logs::keep_through(instance, || run(instance, &mut command, |_| {}))?;
     if !instance.data("backup_label").exists() {
         instance.durable.clear(Durable::Broken)?;
         return Err(io::Error::other("pg_rewind has found nothing to do"));
@@ -265,57 +255,6 @@ fn rewind(instance: &Instance, primary: &Upstream) -> io::Result<()> {
     instance.durable.set(Durable::Unproven, "")?;
     instance.restore_signal()?;
     instance.durable.clear(Durable::Broken)
-}
-
-/// Only the old copy of an earlier repair is deleted for it.
-fn make_room(instance: &Instance, primary: &mut Upstream) -> io::Result<()> {
-    remove_directory(&new_copy(instance))?;
-    let mut asker = instance.connect(&primary.answer.name, Access::Plain, seconds(600))?;
-    let [bytes, tablespaces] =
-        asker.session.row("SELECT sum(pg_database_size(oid))::bigint, (SELECT count(*) > 2 FROM pg_tablespace) FROM pg_database")?;
-    if tablespaces == "t" {
-        return Err(io::Error::other("the primary has tablespaces, which the agent cannot copy"));
-    }
-    let needed = data::room_for(bytes.parse().map_err(io::Error::other)?);
-    if instance.free_space() < needed && !instance.durable.has(Durable::Unproven) {
-        remove_directory(&old_copy(instance))?;
-    }
-    match instance.free_space() < needed {
-        true => Err(io::Error::other(format!(
-            "it needs {} of free space in {}",
-            size(needed),
-            instance.durable.directory.display()
-        ))),
-        false => Ok(()),
-    }
-}
-
-fn fetch(instance: &Instance, primary: &Upstream) -> io::Result<()> {
-    let (new, mut command) = (new_copy(instance), instance.program("pg_basebackup"));
-    command
-        .args([
-            "-w",
-            "--progress",
-            "--checkpoint=fast",
-            "--no-manifest",
-            "-d",
-            &source(instance, primary),
-            "-D",
-        ])
-        .arg(&new);
-    let show = |percent: u8| {
-        instance
-            .publish(&Report { progress: Some(percent - percent % 5), ..Report::new(State::Copying) }, None)
-    };
-    let fetched = run(instance, &mut command, show).and_then(|()| {
-        let timeline = format!("START TIMELINE: {}", primary.answer.history.timeline);
-        match fs::read_to_string(new.join("backup_label"))?.lines().any(|it| it == timeline) {
-            true => notes::write(&new.join("standby.signal"), b"", true),
-            false => Err(io::Error::other("the primary has changed meanwhile")),
-        }
-    });
-    fetched.inspect_err(|_| drop(remove_directory(&new)))?;
-    instance.durable.set(Durable::Swap, "")
 }
 
 /// A large copy first replays the WAL of its own making, while the primary may write more than it keeps.

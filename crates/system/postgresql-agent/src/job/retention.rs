@@ -87,6 +87,14 @@ impl Instance {
     }
 }
 
+/// Whether `ALTER SYSTEM` overrides the value.
+pub fn is_fixed(instance: &Instance) -> bool {
+    let text = fs::read(instance.data("postgresql.auto.conf")).unwrap_or_default();
+    let sets =
+        |line: &str| line.split('=').next().is_some_and(|it| it.trim().eq_ignore_ascii_case("wal_keep_size"));
+    String::from_utf8_lossy(&text).lines().any(sets)
+}
+
 fn stored(instance: &Instance) -> Option<u64> {
     let text = instance.durable.get(Durable::Retention)?;
     text.strip_prefix(HEADER)?.strip_prefix("wal_keep_size = ")?.strip_suffix("MB\n")?.parse().ok()

@@ -7,15 +7,17 @@ use postgresql_rule::{Answer, Mark, Position, Repair, Rule, Source};
 use postgresql_types::{Problem, Report, STANDBY_SCORE, State, StuckArchiver};
 
 use super::repair::{Repairs, Upstream};
-use super::{ASK, Backoff, Pace, is_time_for_risks, retention};
+use super::{ASK, Backoff, Pace, is_time_for_risks, retention, volumes};
 use crate::archiver::Archiver;
 use crate::data::{Condition, LOW_SPACE, NO_SPACE};
 use crate::histories::parse_segment;
 use crate::instance::{Instance, Role};
 use crate::notes::{Durable, Volatile};
 use crate::process::{self, seconds};
+use crate::promote::Obstacle;
 use crate::query::{Access, Follower, Server, Status};
 use crate::settings::alter_system;
+use crate::storage::swap;
 use crate::{archive, promote, server, vote};
 
 /// After this time without progress, the job looks whether the primary still has the WAL. A diverged copy waits as long for the
@@ -34,6 +36,7 @@ const MISLED: &str = "to forget a timeline of which no WAL has arrived";
 pub struct Standby {
     upstream: Option<Upstream>,
     repairs: Repairs,
+    volumes: volumes::Watch,
     /// Its position, and since when it has had it without streaming.
     stall: Option<(u64, Instant)>,
     /// Starts in a row after which the server has not answered, and the time of the last.
@@ -112,6 +115,9 @@ impl Standby {
             // promoted by hand; the monitor reports it
             return Ok(Pace::Changing);
         }
+        if stops_for_volume(instance)? {
+            return Ok(Pace::Changing);
+        }
         instance.set_role(Role::Standby)?;
         self.starts = None;
         if instance.volatile.has(Volatile::NoHeir) {
@@ -123,7 +129,8 @@ impl Standby {
                 .map(|()| Pace::Changing);
         }
         let stands_alone = Rule::COMPLETE.stands_alone(&status.marks, status.started);
-        let report = |state| Report { stands_alone, ..Report::new(state) };
+        let storage = self.volumes.risks(instance);
+        let report = |state| Report { stands_alone, storage: storage.clone(), ..Report::new(state) };
         let seen = match self.find_primary(instance) {
             Ok(seen) => seen,
             Err(answers) => {
@@ -165,6 +172,15 @@ impl Standby {
         let way = self.way(instance, Some(position), &seen);
         let upstream = self.upstream.as_mut().expect("it has just answered");
         let waiting = report(State::Waiting);
+        if way == Some(Repair::Follow)
+            && let Some((problem, text)) =
+                volumes::provide(instance, &volumes::awaited(instance, &mut upstream.server)?)
+        {
+            self.stall = None;
+            self.repairs.release_wal();
+            instance.publish(&waiting.with_problem(problem, text), None);
+            return Ok(Pace::Steady);
+        }
         match way {
             None => instance.publish(
                 &waiting.with_problem(Problem::RepairStopped, "its timeline is newer than the primary's"),
@@ -225,6 +241,9 @@ impl Standby {
         let Some(postmaster) = server::postmaster(&instance.layout().datadir) else {
             return self.start_server(instance);
         };
+        if stops_for_volume(instance)? {
+            return Ok(Pace::Changing);
+        }
         instance.set_role(Role::Starting)?;
         let recovering = Report::new(State::Recovering);
         instance.publish(&self.repairs.with_failure(instance, recovering.clone()), None);
@@ -289,22 +308,41 @@ impl Standby {
         Ok(Pace::Changing)
     }
 
+    /// Finishes a swap, and creates the directories that a start needs. Gives what keeps the stopped server from a start and a repair.
+    fn obstacle(&mut self, instance: &Instance) -> io::Result<Option<Obstacle>> {
+        let finished = swap::finish(&instance.storage());
+        Ok(match (instance.condition()?, finished) {
+            (Condition::Foreign(why), _) => Some((Problem::Foreign, why)),
+            (Condition::Missing(why), _) => Some((Problem::MissingVolume, why)),
+            (_, Err(error)) if error.kind() == io::ErrorKind::InvalidData => {
+                Some((Problem::RepairStopped, error.to_string()))
+            }
+            (_, Err(error)) => Some((Problem::RepairFailed, error.to_string())),
+            (Condition::Damaged, _) => None,
+            (Condition::Usable, _) => {
+                let has_primary = self.find_primary(instance).is_ok();
+                let upstream = self.upstream.as_mut().filter(|_| has_primary);
+                let awaited = upstream.and_then(|it| volumes::awaited(instance, &mut it.server).ok());
+                volumes::provide(instance, &awaited.unwrap_or_default())
+            }
+        })
+    }
+
     fn start_server(&mut self, instance: &Instance) -> io::Result<Pace> {
         instance.set_role(Role::Repair)?;
         server::stop(&instance.layout().datadir, Duration::ZERO)?;
-        super::finish_swap(instance)?;
+        let mut report = Report::new(State::Unusable);
+        if let Some((problem, text)) = self.obstacle(instance)? {
+            self.starts = None;
+            self.repairs.release_wal();
+            instance.publish(&report.with_problem(problem, text), None);
+            return Ok(Pace::Steady);
+        }
         let (count, last) = self.starts.unwrap_or((0, Instant::now()));
         if count > 0 {
             self.repairs.release_wal();
         }
-        let mut report = Report::new(State::Unusable);
-        let is_usable = match instance.condition()? {
-            Condition::Foreign(why) => {
-                instance.publish(&report.with_problem(Problem::Foreign, why), None);
-                return Ok(Pace::Steady);
-            }
-            condition => condition == Condition::Usable,
-        };
+        let is_usable = instance.condition()? == Condition::Usable;
         if is_usable && instance.free_space() < NO_SPACE && count > 0 {
             instance.publish(&report.with_problem(Problem::LowSpace, instance.space_text()), None);
             self.starts = Some((1, last));
@@ -382,6 +420,14 @@ fn too_low_setting(instance: &Instance, own: &mut Server) -> io::Result<Option<&
         }
     }
     Ok(None)
+}
+
+/// A standby would go on replaying without a volume. No shutdown checkpoint may record that as done.
+fn stops_for_volume(instance: &Instance) -> io::Result<bool> {
+    let Some(text) = volumes::fault(instance) else { return Ok(false) };
+    instance.log(format!("stopping, because {text}"));
+    instance.set_role(Role::Repair)?;
+    server::stop(&instance.layout().datadir, Duration::ZERO).map(|()| true)
 }
 
 fn restart(instance: &Instance, reason: &str) -> io::Result<()> {

@@ -79,7 +79,7 @@ pub fn prepare(instance: &Instance, sources: &[String]) -> io::Result<Vec<String
     let mut session = superuser(&layout.bindir, &layout.datadir, "postgres")?;
     create_directory(&durable.directory, &layout.user)?;
     if instance.membership().is_none() {
-        [Durable::Signal, Durable::Broken, Durable::Unproven, Durable::Swap, Durable::Archived]
+        [Durable::Signal, Durable::Broken, Durable::Unproven, Durable::EarlierSwap, Durable::Archived]
             .into_iter()
             .try_for_each(|it| durable.clear(it))?;
         durable.set(Durable::Password, &format!("*:*:*:{ROLE}:{}\n", random_hex::<24>()?))?;

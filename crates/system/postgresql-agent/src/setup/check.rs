@@ -8,9 +8,9 @@ use std::net::{SocketAddr, TcpListener, TcpStream, ToSocketAddrs, UdpSocket};
 use std::path::{Path, PathBuf};
 
 use postgresql_types::jobs::{Checked, Origin, Route};
-use postgresql_types::{Layout, Member, size};
+use postgresql_types::{Layout, Member};
 
-use crate::data::{self, layout_fault};
+use super::volumes;
 use crate::instance::Membership;
 use crate::notes::names_in;
 use crate::process::{self, User, seconds};
@@ -81,7 +81,8 @@ pub fn instances(layout: &Layout) -> Vec<PathBuf> {
 }
 
 pub fn check(origin: &Origin, is_first: bool, hosts: &[Member]) -> io::Result<Checked> {
-    let (layout, mut checked) = (&origin.layout, Checked::default());
+    let (layout, mut checked) =
+        (&origin.layout, Checked { volumes: origin.volumes.len(), ..Checked::default() });
     layout.check().map_err(io::Error::other)?;
     for host in hosts {
         match route(&host.address, layout.port) {
@@ -92,9 +93,17 @@ pub fn check(origin: &Origin, is_first: bool, hosts: &[Member]) -> io::Result<Ch
         }
     }
     let programs =
-        ["postgres", "psql", "pg_basebackup", "pg_rewind", "pg_controldata", "pg_waldump", "pg_ctl"];
+        ["postgres", "psql", "pg_basebackup", "pg_rewind", "pg_controldata", "pg_ctl", "pg_waldump"];
     if let Some(missing) = programs.map(|it| layout.bindir.join(it)).iter().find(|it| !it.exists()) {
-        checked.errors.push(format!("{} is missing: install PostgreSQL {}", missing.display(), origin.major));
+        let package = match missing.ends_with("pg_waldump") {
+            true => ", with the package postgresql-contrib on Fedora and RHEL",
+            false => "",
+        };
+        checked.errors.push(format!(
+            "{} is missing: install PostgreSQL {}{package}",
+            missing.display(),
+            origin.major
+        ));
     } else if !is_first {
         User::named(&layout.user)?.switch()?;
         check_software(origin, &mut checked.errors)?;
@@ -159,22 +168,7 @@ fn check_place(origin: &Origin, checked: &mut Checked) -> io::Result<()> {
         }
     }
     checked.instance = all.first().cloned();
-    let advice = ": mount the file system on the directory above it";
-    checked.errors.extend(
-        layout_fault(&layout.datadir)
-            .filter(|it| it.contains("mount") || it.contains("link"))
-            .map(|it| it + advice),
-    );
-    let nearest = layout.datadir.ancestors().skip(1).find(|it| it.exists()).unwrap_or(Path::new("/"));
-    let (free, needed) = (data::free_space(nearest)?, data::room_for(origin.bytes));
-    if free < needed {
-        checked.errors.push(format!(
-            "the copy needs {} in {}, and {} are free",
-            size(needed),
-            nearest.display(),
-            size(free)
-        ));
-    }
+    volumes::check(origin, &all, checked)?;
     let is_ours =
         all.iter().filter_map(|it| server::postmaster(it)).any(|it| it.port == layout.port.to_string());
     if !is_ours && TcpListener::bind(SocketAddr::from(([0, 0, 0, 0], layout.port))).is_err() {

@@ -10,8 +10,7 @@ use postgresql_types::Layout;
 use postgresql_types::jobs::Origin;
 
 use super::access::COMMENT;
-use super::{check, join, random_hex, superuser};
-use crate::data::{self, layout_fault};
+use super::{check, join, random_hex, reproduce, superuser, volumes};
 use crate::instance::Membership;
 use crate::notes::{Durable, Notes};
 use crate::process::{self, User, seconds};
@@ -24,7 +23,7 @@ use crate::subscriptions;
 const SPARE: u32 = 8;
 
 /// Each is a query that gives a row if the server has this fault, and what to say then. `{}` is the row.
-const ERRORS: [(&str, &str); 10] = [
+const ERRORS: [(&str, &str); 9] = [
     ("SELECT 1 WHERE pg_is_in_recovery()", "this server is a standby: run the command on the primary"),
     ("SELECT 1 WHERE current_setting('fsync') = 'off'", "fsync is off, so a power loss would damage the data: turn it on"),
     (
@@ -37,10 +36,6 @@ const ERRORS: [(&str, &str); 10] = [
         "synchronous_standby_names is set: empty it and reload the server, since the cluster chooses the standbys",
     ),
     ("SELECT 1 WHERE current_setting('wal_level') = 'minimal'", "wal_level is minimal: set it to replica, and restart the server"),
-    (
-        "SELECT string_agg(spcname, ', ') FROM pg_tablespace WHERE oid > 9999 HAVING count(*) > 0",
-        "the agent cannot copy tablespaces: move the tables out of {}, and drop them",
-    ),
     (
         "SELECT sourcefile || ':' || sourceline FROM pg_file_settings WHERE error IS NOT NULL AND error <> 'setting could not be applied' LIMIT 1",
         "the server would not start again: its configuration has an error at {}",
@@ -56,7 +51,11 @@ const ERRORS: [(&str, &str); 10] = [
     ),
 ];
 
-const WARNINGS: [(&str, &str); 7] = [
+const WARNINGS: [(&str, &str); 8] = [
+    (
+        "SELECT 1 FROM pg_file_settings WHERE name = 'wal_keep_size' AND sourcefile LIKE '%.auto.conf'",
+        "ALTER SYSTEM has set wal_keep_size, so the agent cannot keep more WAL for an absent standby: set it in postgresql.conf instead",
+    ),
     (
         "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE slot_name NOT LIKE 'systole\\_%' AND NOT temporary HAVING count(*) > 0",
         "replication slots do not fail over, and keep WAL on this host after a failover: {}",
@@ -91,7 +90,8 @@ const REMOTE_RULES: &str =
     WHERE type LIKE 'host%' AND auth_method <> 'reject' AND user_name <> '{systole}'
     AND address NOT IN ('::1', 'localhost', 'samehost') AND address NOT LIKE '127.%'";
 
-fn postmasters() -> Vec<(Process, PathBuf)> {
+/// Each with its data directory.
+pub fn postmasters() -> Vec<(Process, PathBuf)> {
     let all = Process::all();
     let parents = BTreeSet::from_iter(all.iter().map(|it| it.pid));
     let first = all.into_iter().filter(|it| !parents.contains(&it.parent) && it.is_of_this_host());
@@ -147,6 +147,7 @@ pub fn discover(port: Option<u16>) -> io::Result<Origin> {
         fs::read_to_string(own("cgroup")).unwrap_or_default(),
         User::numbered(own("cwd").metadata()?.uid())?,
     );
+    let environ = fs::read(own("environ"))?;
     user.switch()?;
     let mut session = superuser(&bindir, &datadir, "postgres").map_err(|error| {
         io::Error::other(format!(
@@ -172,6 +173,8 @@ pub fn discover(port: Option<u16>) -> io::Result<Origin> {
     let mut origin =
         Origin { layout, id, major, bytes: bytes.parse().map_err(io::Error::other)?, ..Origin::default() };
     find_faults(&mut session, &mut origin)?;
+    volumes::describe(&mut session, &mut origin)?;
+    reproduce::check_environment(&mut session, &mut origin, &environ)?;
     find_needs(&mut session, &mut origin)?;
     Ok(origin)
 }
@@ -186,13 +189,6 @@ fn find_faults(session: &mut Session, origin: &mut Origin) -> io::Result<()> {
         format!("a failover can lose rows of the subscription {}. To prevent that, {}", it.name, it.remedy())
     }));
     let layout = &origin.layout;
-    let advice = ": keep all its files in one subdirectory of a file system";
-    origin
-        .errors
-        .extend(layout_fault(&layout.datadir).filter(|it| !it.contains("tablespaces")).map(|it| it + advice));
-    if data::free_space(&layout.datadir)? < data::LOW_SPACE {
-        origin.errors.push(format!("the file system of {} is nearly full", layout.datadir.display()));
-    }
     let roles = session.column(&format!(
         "SELECT shobj_description(oid, 'pg_authid') FROM pg_roles WHERE rolname = '{ROLE}'"
     ))?;
@@ -206,8 +202,9 @@ fn find_faults(session: &mut Session, origin: &mut Origin) -> io::Result<()> {
         [("max_wal_senders", "pg_stat_replication"), ("max_replication_slots", "pg_replication_slots")]
     {
         let query = format!(
-            "SELECT {SPARE} + (SELECT count(*) FROM {table}) FROM pg_file_settings
-             WHERE name = '{name}' AND setting::int < {SPARE} + (SELECT count(*) FROM {table})"
+            "SELECT {SPARE} + (SELECT count(*) FROM {table})
+             FROM (SELECT setting FROM pg_file_settings WHERE lower(name) = '{name}' ORDER BY seqno DESC LIMIT 1) last
+             WHERE setting::int < {SPARE} + (SELECT count(*) FROM {table})"
         );
         origin.errors.extend(
             session.column(&query)?.first().map(|it| format!("{name} is too low: set it to at least {it}")),
@@ -299,12 +296,14 @@ fn find_needs(session: &mut Session, origin: &mut Origin) -> io::Result<()> {
     let is_copied = |it: &PathBuf| {
         it.starts_with(&layout.datadir) || layout.config.parent().is_some_and(|config| it.starts_with(config))
     };
-    let all = files
-        .iter()
-        .filter(|it| !it.is_empty())
-        .map(|it| layout.datadir.join(it))
-        .chain(modules.iter().map(library));
-    origin.files = all.filter(|it| it.exists() && !is_copied(it)).collect();
+    let used = Vec::from_iter(files.iter().filter(|it| !it.is_empty()).map(|it| layout.datadir.join(it)));
+    reproduce::check_files(origin, &used);
+    // a link in the configuration directory is copied as a link
+    let all = used
+        .into_iter()
+        .map(|it| if is_copied(&it) && it.is_symlink() { it.canonicalize().unwrap_or(it) } else { it });
+    origin.files =
+        all.chain(modules.iter().map(library)).filter(|it| it.exists() && !is_copied(it)).collect();
     locales.extend(sorts.iter().cloned());
     origin.locales = locales.into_iter().filter(|it| !it.is_empty()).collect();
     let uses_libc = sorts.iter().any(|it| !["C", "POSIX", ""].contains(&&**it) && !it.starts_with("C."));

@@ -3,13 +3,14 @@
 use std::fs;
 use std::io;
 use std::os::unix::fs::{PermissionsExt, symlink};
-use std::path::{Component, Path, PathBuf};
+use std::path::{Component, Path};
 
 use postgresql_types::jobs::{Bundle, ConfigFile, Content, Replaces};
 use postgresql_types::{Layout, Report, State};
 
 use super::check::{has_user_data, instances};
-use crate::data::{self, create_directory, remove_directory};
+use super::volumes::{self, Joining};
+use crate::data::{self, create_directory};
 use crate::instance::{Instance, Role};
 use crate::notes::{self, Durable, Volatile, named, names_in};
 use crate::process::seconds;
@@ -82,7 +83,8 @@ pub fn export(instance: &Instance) -> io::Result<Bundle> {
     let found = instance.membership().zip(instance.durable.get(Durable::Password));
     let (membership, password_file) =
         found.ok_or_else(|| io::Error::other("this host is not a member of the database"))?;
-    Ok(Bundle { system_id: membership.system_id, password_file, files: config_files(instance.layout())? })
+    let (files, volumes) = (config_files(instance.layout())?, instance.storage().volumes()?);
+    Ok(Bundle { system_id: membership.system_id, password_file, files, volumes })
 }
 
 pub fn join(instance: &Instance, replaces: Replaces, bundle: &Bundle) -> io::Result<Vec<String>> {
@@ -99,24 +101,38 @@ pub fn join(instance: &Instance, replaces: Replaces, bundle: &Bundle) -> io::Res
             return Err(io::Error::other(format!("{} has user data", datadir.display())));
         }
     }
+    let joining = Joining::of(instance, &bundle.volumes)?;
+    let obstacles = volumes::obstacles(
+        layout,
+        &joining.wanted,
+        &[&found[..], std::slice::from_ref(&layout.datadir)].concat(),
+    );
+    if !obstacles.is_empty() {
+        return Err(io::Error::other(obstacles.join("; ")));
+    }
+    if let Some(root) =
+        volumes::with_user_data(&joining.wanted, &found)?.filter(|_| replaces == Replaces::Empty)
+    {
+        return Err(io::Error::other(format!("{} has user data", root.path.display())));
+    }
     job::pause(instance)?;
     if instance.role().is_some() {
         instance.set_role(Role::Repair)?;
     }
     unit::take_over(layout)?;
     found.iter().chain([&layout.datadir]).try_for_each(|it| server::stop(it, seconds(120)))?;
-    let mut said = set_aside(instance, is_member, &bundle.files)?;
+    joining.begin(instance)?;
+    let mut said = set_aside(instance, is_member, &bundle.files, &joining)?;
     said.extend(
         found
             .iter()
             .filter(|it| **it != layout.datadir)
             .map(|it| format!("{} is no longer used, and stays", it.display())),
     );
-    create_directory(&instance.durable.directory, &layout.user)?;
     create_directory(&layout.datadir, &layout.user)?;
-    remove_directory(&instance.durable.directory.join("new"))?;
     let old = [
         Durable::Swap,
+        Durable::EarlierSwap,
         Durable::Original,
         Durable::Signal,
         Durable::Broken,
@@ -124,6 +140,7 @@ pub fn join(instance: &Instance, replaces: Replaces, bundle: &Bundle) -> io::Res
         Durable::Archived,
     ];
     old.into_iter().try_for_each(|it| instance.durable.clear(it))?;
+    joining.complete(instance)?;
     instance.volatile.clear(Volatile::Repairs)?;
     if is_member || instance.volatile.has(Volatile::Report) {
         instance.publish(
@@ -136,7 +153,12 @@ pub fn join(instance: &Instance, replaces: Replaces, bundle: &Bundle) -> io::Res
 }
 
 /// Into a new directory beside the data, which no repair touches. A member keeps its configuration.
-fn set_aside(instance: &Instance, is_member: bool, config: &[ConfigFile]) -> io::Result<Vec<String>> {
+fn set_aside(
+    instance: &Instance,
+    is_member: bool,
+    config: &[ConfigFile],
+    joining: &Joining,
+) -> io::Result<Vec<String>> {
     let layout = instance.layout();
     let root = config_directory(layout).filter(|_| !is_member || !layout.config.exists());
     let (has_data, old) = (
@@ -144,17 +166,19 @@ fn set_aside(instance: &Instance, is_member: bool, config: &[ConfigFile]) -> io:
         root.map(|_| config_files(layout)).transpose()?.unwrap_or_default(),
     );
     let time = jiff::Zoned::now().strftime("%Y%m%d-%H%M%S").to_string();
-    let names = (1..).map(|number| {
-        layout
-            .beside(&format!("saved-{time}{}", if number > 1 { format!("-{number}") } else { String::new() }))
-    });
-    let saved: PathBuf = names.into_iter().find(|it| !it.exists()).unwrap_or_default();
+    let mut suffixes =
+        (1..).map(|it| if it > 1 { format!("saved-{time}-{it}") } else { format!("saved-{time}") });
+    let is_free =
+        |suffix: &String| joining.roots().chain([&layout.root()]).all(|it| !it.beside(suffix).exists());
+    let suffix = suffixes.find(is_free).unwrap_or_default();
+    let saved = layout.beside(&suffix);
     if has_data || !old.is_empty() {
         create_directory(&saved, &layout.user)?;
     }
     if has_data {
-        data::rename(&layout.datadir, &saved.join("data"), &layout.datadir)?;
+        data::rename(&layout.datadir, &saved.join("data"), &layout.root())?;
     }
+    let volumes = joining.set_aside(instance, &suffix)?;
     if let Some(root) = root {
         if !old.is_empty() {
             fs::create_dir(saved.join("config")).and_then(|()| write_files(&saved.join("config"), &old))?;
@@ -169,8 +193,10 @@ fn set_aside(instance: &Instance, is_member: bool, config: &[ConfigFile]) -> io:
         };
         old.iter().filter(is_stale).try_for_each(|it| notes::remove(&root.join(&it.path)).map(drop))?;
     }
-    let what = if has_data { "data" } else { "configuration" };
-    Ok(Vec::from_iter(saved.exists().then(|| format!("its earlier {what} is in {}", saved.display()))))
+    let what = if has_data || !volumes.is_empty() { "data" } else { "configuration" };
+    let places = saved.exists().then_some(&saved).into_iter().chain(&volumes);
+    let places = Vec::from_iter(places.map(|it| it.display().to_string())).join(", ");
+    Ok(Vec::from_iter((!places.is_empty()).then(|| format!("its earlier {what} is in {places}"))))
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use crate::instance::Instance;
 use crate::notes::{self, Durable, Volatile, names_in};
 use crate::process::{self, seconds, wait_for};
 use crate::settings::{SYNCHRONOUS, alter_system};
+use crate::storage::{self, swap};
 use crate::{archive, job, server, unit};
 
 /// A recovery may have much to replay.
@@ -19,10 +20,9 @@ const RECOVERY: std::time::Duration = seconds(1500);
 /// The error is that this copy cannot be kept.
 pub fn describe(instance: &Instance) -> io::Result<Vec<String>> {
     let datadir = &instance.layout().datadir;
-    if names_in(datadir)?.is_empty()
-        || instance.durable.has(Durable::Broken)
-        || instance.durable.has(Durable::Swap)
-    {
+    let storage = instance.storage();
+    storage.require_whole()?;
+    if names_in(datadir)?.is_empty() || instance.durable.has(Durable::Broken) || swap::is_pending(&storage) {
         return Err(io::Error::other(format!("{} has no usable data", datadir.display())));
     }
     let is_member = instance.membership().is_some();
@@ -61,6 +61,8 @@ fn forget(instance: &Instance) -> io::Result<()> {
             .into_iter()
             .try_for_each(|it| instance.durable.clear(it))?;
         notes::remove(&instance.settings_file())?;
+        // the labels of another id mean nothing to a later database
+        let _ = instance.storage().forget();
     }
     instance.volatile.clear(Volatile::Role)?;
     instance.unpublish()
@@ -74,9 +76,11 @@ pub fn retire(instance: &Instance) -> io::Result<Vec<String>> {
         .unit
         .as_deref()
         .map(|it| format!(", and {} keeps its unit from starting", unit::guard_file(it).display()));
+    let volumes = storage::volumes_of(&layout.datadir).unwrap_or_default();
+    let places = [layout.root()].into_iter().chain(volumes).map(|it| it.path.display().to_string());
     Ok(vec![format!(
         "its copy is retired. The data stays in {}{}",
-        layout.datadir.display(),
+        Vec::from_iter(places).join(", "),
         guard.unwrap_or_default()
     )])
 }

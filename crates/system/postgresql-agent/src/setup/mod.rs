@@ -5,6 +5,8 @@ mod check;
 mod discover;
 mod join;
 mod leave;
+mod reproduce;
+mod volumes;
 
 use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
