@@ -12,7 +12,7 @@ use crate::sources::Scope;
 use crate::{console, queue, release, searches, system, test, unit};
 
 /// Parts of the names of system tests that are steps of their own: they need an idle machine or a large disk, or only measure.
-const BESIDE_THE_GATE: [&str; 10] = [
+const BESIDE_THE_GATE: [&str; 11] = [
     "vms::",
     "-vms",
     "-outage",
@@ -20,6 +20,7 @@ const BESIDE_THE_GATE: [&str; 10] = [
     "setup-time",
     "::figures",
     "database::large",
+    "database::catch-up",
     "lab::idle",
     "lab::hundred",
     "lab::thousand",
