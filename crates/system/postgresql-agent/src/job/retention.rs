@@ -115,6 +115,10 @@ fn apply(instance: &Instance, keep: Option<u64>) -> io::Result<()> {
 
 /// A server that release 0.6.0 has started has a `server.conf` without the line.
 fn include(instance: &Instance) -> io::Result<()> {
+    // a new member has none before its first start
+    if !instance.settings_file().exists() {
+        return Ok(());
+    }
     let (text, line) = (fs::read_to_string(instance.settings_file())?, instance.retention_line());
     if text.contains(&line) {
         return Ok(());
