@@ -2,6 +2,7 @@
 
 use std::io;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use commands::{Effect, Problem, exit};
 use host::Places;
@@ -10,12 +11,15 @@ use serde_json::json;
 
 use crate::format::Format;
 
+/// How long `add` waits for the node that watches the cluster.
+const PATIENCE: Duration = Duration::from_secs(10);
+
 #[derive(Debug, clap::Subcommand)]
 #[command(defer = true)]
 pub enum Command {
     /// Send messages to a mail address or a webhook
     #[command(
-        after_help = "Examples:\n  systole notify add ops@example.com\n  systole notify add https://chat.example.com/hooks/TOKEN --name chat\n  systole notify add - <url.txt      keeps the URL out of the shell's history\n\nIt needs root. Mail goes through each host's sendmail. The URL is kept in a file of root, and is never shown."
+        after_help = "Examples:\n  systole notify add ops@example.com\n  systole notify add https://chat.example.com/hooks/TOKEN --name chat --format mattermost\n  systole notify add https://hooks.slack.com/services/TOKEN --proxy http://proxy.example.com:3128\n  systole notify add - <url.txt      keeps the URL out of the shell's history\n\nIt needs root. Mail goes through each host's sendmail. The URL and the proxy's password are kept in a file of root, and are never shown. For a URL that is a receiver already, it changes the given options."
     )]
     Add {
         /// A mail address, a URL, or - to read it from standard input
@@ -23,6 +27,12 @@ pub enum Command {
         /// Its name in other commands and in findings; an existing receiver of that name is replaced
         #[arg(long)]
         name: Option<String>,
+        /// The body that the webhook expects. Default: that of the vendor in the URL's host name, or else json
+        #[arg(long, value_parser = notify::Format::NAMES)]
+        format: Option<String>,
+        /// Reach the webhook through http://[USER:PASSWORD@]HOST:PORT; - reads that from standard input, and '' removes it
+        #[arg(long, value_name = "URL")]
+        proxy: Option<String>,
     },
     /// List the receivers
     #[command(after_help = "Examples:\n  systole notify list\n  systole notify list --json")]
@@ -52,7 +62,9 @@ impl Command {
 pub fn run(command: &Command) -> ExitCode {
     let places = Places::system();
     let outcome = crate::steps::require_root().and_then(|()| match command {
-        Command::Add { receiver, name } => add(&places, receiver, name.as_deref()),
+        Command::Add { receiver, name, format, proxy } => {
+            add(&places, receiver, name.as_deref(), format.as_deref(), proxy.as_deref())
+        }
         Command::List(format) => list(&places, format),
         Command::Test { name } => test(&places, name.as_deref()),
         Command::Remove { name } => remove(&places, name),
@@ -79,7 +91,9 @@ fn current(places: &Places) -> Result<Receivers, Problem> {
 }
 
 fn find<'r>(receivers: &'r Receivers, name: &str) -> Result<&'r String, Problem> {
-    let found = receivers.all().find(|it| it.0 == name || Target::parse(name).as_ref() == Ok(it.1));
+    let found = receivers
+        .all()
+        .find(|it| it.0 == name || Target::parse(name).is_ok_and(|given| given.has_address_of(it.1)));
     found.map(|it| it.0).ok_or_else(|| {
         Problem::new(exit::NO_SUCH, "there is no such receiver: 'systole notify list' shows the names")
     })
@@ -87,11 +101,17 @@ fn find<'r>(receivers: &'r Receivers, name: &str) -> Result<&'r String, Problem>
 
 fn store(places: &Places, name: &str, target: Option<Target>) -> Result<(), Problem> {
     let is_mail = matches!(target, Some(Target::Mail(_)));
+    let webhook = target.as_ref().and_then(Target::webhook);
+    let has_options =
+        webhook.is_some_and(|it| it.format != notify::Format::Json || it.shown_proxy().is_some());
     Receivers::change(places, |it| it.set(name, target)).map_err(failed)?;
     for (node, summary) in notify::spread(places).map_err(failed)? {
         match summary {
             Ok(it) if is_mail && !it.has_sendmail => eprintln!(
                 "Warning: {node} has no sendmail: install a mail server there, such as postfix or msmtp-mta"
+            ),
+            Ok(it) if has_options && !it.knows_options => eprintln!(
+                "Warning: until {node} is upgraded, it cannot use a format or a proxy; the other nodes deliver its messages"
             ),
             Ok(_) => {}
             Err(trouble) => {
@@ -102,29 +122,85 @@ fn store(places: &Places, name: &str, target: Option<Target>) -> Result<(), Prob
     Ok(())
 }
 
-fn add(places: &Places, receiver: &str, name: Option<&str>) -> Result<(), Problem> {
-    let mut text = receiver.to_owned();
-    if receiver == "-" {
+fn usage(text: impl Into<String>) -> Problem {
+    Problem::new(exit::USAGE, text.into())
+}
+
+/// For `-`, the next line of standard input.
+fn given(argument: &str) -> Result<String, Problem> {
+    let mut text = argument.to_owned();
+    if argument == "-" {
         text.clear();
         io::stdin().read_line(&mut text).map_err(failed)?;
+        if text.trim().is_empty() {
+            return Err(usage(
+                "standard input needs one line for each '-': first the receiver, then the proxy",
+            ));
+        }
     }
-    let target = Target::parse(text.trim()).map_err(|it| Problem::new(exit::USAGE, it))?;
+    Ok(text.trim().to_owned())
+}
+
+fn with_options(target: &Target, format: Option<&str>, proxy: Option<&str>) -> Result<Target, Problem> {
+    if format.is_none() && proxy.is_none() {
+        return Ok(target.clone());
+    }
+    let mut webhook = target.webhook().ok_or_else(|| usage("--format and --proxy are only for a webhook"))?;
+    webhook.format = format.and_then(notify::Format::named).unwrap_or(webhook.format);
+    proxy.map(|it| webhook.set_proxy(it)).transpose().map_err(usage)?;
+    Ok(Target::Webhook(webhook.stored()))
+}
+
+/// The address, with the options that are not the default.
+fn described(target: &Target) -> String {
+    let Some(webhook) = target.webhook() else { return target.shown() };
+    let format =
+        (webhook.format != notify::Format::Json).then(|| format!(", format {}", webhook.format.name()));
+    let proxy = webhook.shown_proxy().map(|it| format!(", proxy {it}"));
+    [Some(target.shown()), format, proxy].into_iter().flatten().collect()
+}
+
+fn add(
+    places: &Places,
+    receiver: &str,
+    name: Option<&str>,
+    format: Option<&str>,
+    proxy: Option<&str>,
+) -> Result<(), Problem> {
+    let plain = Target::parse(&given(receiver)?).map_err(usage)?;
+    let proxy = proxy.map(given).transpose()?;
+    let new = with_options(&plain, format, proxy.as_deref())?;
     if name.is_some_and(|it| !change::service_check::is_plain_name(it)) {
-        return Err(Problem::new(exit::USAGE, "a name has only letters, digits, '.', '_' and '-'"));
+        return Err(usage("a name has only letters, digits, '.', '_' and '-'"));
     }
     let receivers = current(places)?;
-    if let Some((known, _)) = receivers.all().find(|it| *it.1 == target) {
+    // a known URL keeps the options that are not given
+    let same = receivers.all().filter(|it| it.1.has_address_of(&new));
+    let known = same.min_by_key(|it| Some(it.0.as_str()) != name);
+    let target = known.map_or(Ok(new), |it| with_options(it.1, format, proxy.as_deref()))?;
+    if let Some((known, _)) = known.filter(|it| *it.1 == target) {
         println!("Nothing to do: that is the receiver {known} already.");
         return Ok(());
     }
     let numbered = (2..).map(|number| format!("{}{number}", target.kind()));
     let free = [target.kind().to_owned()].into_iter().chain(numbered).find(|it| receivers.get(it).is_none());
-    let (name, shown) = (name.map(str::to_owned).or(free).unwrap_or_default(), target.shown());
-    if shown.starts_with("http://") {
+    let name = name.map(str::to_owned).or(known.map(|it| it.0.clone())).or(free).unwrap_or_default();
+    if target.shown().starts_with("http://") {
         eprintln!("Warning: without https, anyone on the network can read the URL and the messages");
     }
-    store(places, &name, Some(target))?;
-    println!("Added the receiver {name} ({shown}). 'systole notify test {name}' sends a test message.");
+    store(places, &name, Some(target.clone()))?;
+    if !notify::await_watcher(places, &name, &target, PATIENCE).map_err(failed)? {
+        eprintln!(
+            "Warning: after {} s, no node has confirmed that it watches the cluster for this receiver. That takes a node on \
+             which the cluster and systole-host.service run; release 0.6.0 watches without confirming it",
+            PATIENCE.as_secs()
+        );
+    }
+    let verb = if known.is_some_and(|it| *it.0 == name) { "Changed" } else { "Added" };
+    println!(
+        "{verb} the receiver {name} ({}). 'systole notify test {name}' sends a test message.",
+        described(&target)
+    );
     Ok(())
 }
 
@@ -147,7 +223,13 @@ fn list(places: &Places, format: &Format) -> Result<(), Problem> {
         Vec::from_iter(own.map(|(node, it)| format!("on {node}, {}", commands::plain(&it.text))))
     };
     if format.is_json() {
-        let row = |(name, target): (&String, &Target)| json!({ "name": name, "kind": target.kind(), "target": target.shown(), "failures": failures(name) });
+        let row = |(name, target): (&String, &Target)| {
+            let webhook = target.webhook();
+            json!({
+                "name": name, "kind": target.kind(), "target": target.shown(), "failures": failures(name),
+                "format": webhook.as_ref().map(|it| it.format), "proxy": webhook.and_then(|it| it.shown_proxy()),
+            })
+        };
         println!("{:#}", serde_json::Value::from_iter(receivers.all().map(row)));
         return Ok(());
     }
@@ -157,7 +239,7 @@ fn list(places: &Places, format: &Format) -> Result<(), Problem> {
     };
     println!("{:width$}  {:7}  TARGET", "NAME", "KIND");
     for (name, target) in receivers.all() {
-        println!("{name:width$}  {:7}  {}", target.kind(), target.shown());
+        println!("{name:width$}  {:7}  {}", target.kind(), described(target));
         failures(name).iter().for_each(|it| println!("  {it}"));
     }
     Ok(())

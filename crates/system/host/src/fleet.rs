@@ -89,11 +89,22 @@ pub type Answers = BTreeMap<String, Result<Answer, Trouble>>;
 pub struct Fleet {
     places: Places,
     identity: Arc<Identity>,
+    /// This host's requests go to its host service too, and are not performed in this process.
+    asks_own_service: bool,
 }
 
 impl Fleet {
     pub fn open(places: &Places) -> io::Result<Fleet> {
-        Ok(Fleet { places: places.clone(), identity: Arc::new(Identity::load(places)?) })
+        Ok(Fleet {
+            places: places.clone(),
+            identity: Arc::new(Identity::load(places)?),
+            asks_own_service: false,
+        })
+    }
+
+    /// For requests that need the state or the environment of the host service.
+    pub(crate) fn through_services(self) -> Fleet {
+        Fleet { asks_own_service: true, ..self }
     }
 
     /// The same with other known hosts, which are not stored.
@@ -151,7 +162,7 @@ impl Fleet {
     }
 
     async fn one(&self, host: &str, request: Request) -> Result<Answer, Trouble> {
-        if host == self.identity.name {
+        if host == self.identity.name && !self.asks_own_service {
             let places = self.places.clone();
             let done = tokio::task::spawn_blocking(move || operations::perform(&places, request)).await;
             return done.map_err(|error| Trouble::Broken(error.to_string()))?.map_err(Trouble::Refused);

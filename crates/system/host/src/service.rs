@@ -161,7 +161,8 @@ impl Service {
         let request: Request = timeout(limit, wire::receive(&mut stream, most)).await??;
         let summary = request.summary();
         // it comes every few seconds
-        let is_routine = matches!(request, Request::Notify(crate::notify::Job::Exchange(_)));
+        let is_routine =
+            matches!(request, Request::Notify(crate::notify::Job::Exchange(_) | crate::notify::Job::Served));
         let reply = match (caller, request) {
             (Some(caller), request) if request.is_for_members() => {
                 self.member(&identity, caller, peer.ip(), request).await

@@ -6,8 +6,22 @@ use std::sync::{Mutex, PoisonError};
 
 use api::{HostIssue, Impact, IssueKind};
 
-use super::{Entry, Message, Receivers, Target, mail, webhook};
+use super::{Entry, Message, Receivers, Target, mail};
 use crate::{Places, files};
+
+#[derive(Debug, thiserror::Error)]
+#[error("{text}")]
+pub(super) struct Failure {
+    pub text: String,
+    /// The receiver has rejected this message, and may accept another.
+    pub is_refusal: bool,
+}
+
+impl From<String> for Failure {
+    fn from(text: String) -> Failure {
+        Failure { text, is_refusal: false }
+    }
+}
 
 fn path(places: &Places) -> PathBuf {
     places.at(&platform::Paths::system().notification_issues().to_string_lossy())
@@ -34,12 +48,16 @@ pub(super) fn note(places: &Places, is_cleared: impl Fn(&str) -> bool, new: Opti
     }
 }
 
-pub(super) fn send(places: &Places, name: &str, target: &Target, message: &Message) -> io::Result<()> {
+pub(super) fn send(places: &Places, name: &str, target: &Target, message: &Message) -> Result<(), Failure> {
     let result = match target {
         Target::Mail(address) => {
-            crate::host_mounts::enter(|| mail::send(address, message)).and_then(|sent| sent)
+            let sent = crate::host_mounts::enter(|| mail::send(address, message)).and_then(|sent| sent);
+            sent.map_err(|it| it.to_string().into())
         }
-        Target::Webhook(url) => webhook::send(&String::from_utf8_lossy(url.bytes()), message),
+        Target::Webhook(_) => match target.webhook() {
+            Some(webhook) => webhook.send(message),
+            None => Err("its options need a later release of Systole".to_owned().into()),
+        },
     };
     let issue = result.as_ref().err().map(|error| {
         let text = format!("a message to the receiver {name} could not be delivered ({error})");
@@ -53,6 +71,25 @@ pub(super) fn send(places: &Places, name: &str, target: &Target, message: &Messa
     });
     note(places, |it| it == name, issue);
     result
+}
+
+/// Sends one receiver's messages in their order. `finish` gets those that are done with. Returns whether all are.
+///
+/// A refused message does not hold up the next. It is given up once a later one has arrived, since it would be out of order then.
+pub(super) fn in_order(
+    messages: &[Message],
+    mut send: impl FnMut(&Message) -> Result<(), Failure>,
+    mut finish: impl FnMut(&[Message]),
+) -> bool {
+    let mut done = 0;
+    for (index, message) in messages.iter().enumerate() {
+        match send(message) {
+            Ok(()) => finish(&messages[std::mem::replace(&mut done, index + 1)..=index]),
+            Err(failure) if failure.is_refusal => {}
+            Err(_) => break,
+        }
+    }
+    done == messages.len()
 }
 
 pub(super) fn test(places: &Places, name: &str) -> io::Result<()> {
@@ -83,4 +120,46 @@ pub(super) fn test(places: &Places, name: &str) -> io::Result<()> {
             pending: Default::default(),
         },
     )
+    .map_err(io::Error::other)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each message is a letter for the receiver's answer: `a` accepts, `r` refuses, and `x` is no answer.
+    #[test]
+    fn a_refusal_holds_up_no_later_message_but_an_outage_does() {
+        for (answers, expected_sent, expected_done) in [
+            ("aa", "aa", "aa"),
+            ("rra", "rra", "rra"),
+            ("arr", "arr", "a"),
+            ("axa", "ax", "a"),
+            ("rxa", "rx", ""),
+        ] {
+            let message = |id: char| Message {
+                id: id.into(),
+                at: 0,
+                cluster: String::new(),
+                node: String::new(),
+                entries: Vec::new(),
+                pending: Default::default(),
+            };
+            let (mut sent, mut done) = (String::new(), String::new());
+            let send = |it: &Message| {
+                sent += &it.id;
+                if it.id == "a" {
+                    Ok(())
+                } else {
+                    Err(Failure { text: String::new(), is_refusal: it.id == "r" })
+                }
+            };
+            let finish = |all: &[Message]| done.extend(all.iter().map(|it| &*it.id));
+            let is_complete = in_order(&Vec::from_iter(answers.chars().map(message)), send, finish);
+            assert_eq!(
+                (&*sent, &*done, is_complete),
+                (expected_sent, expected_done, answers == expected_done)
+            );
+        }
+    }
 }

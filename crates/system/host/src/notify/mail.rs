@@ -33,8 +33,22 @@ fn text(address: &str, message: &Message) -> String {
     format!(
         "To: {address}\nSubject: {subject}\nDate: {date}\nAuto-Submitted: auto-generated\nMIME-Version: 1.0\n\
          Content-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n{}\n",
-        message.text()
+        folded(&message.text())
     )
+}
+
+/// A line of a mail has at most 998 bytes.
+fn folded(text: &str) -> String {
+    let (mut result, mut length) = (String::new(), 0);
+    for it in text.chars() {
+        if it != '\n' && length > if it == ' ' { 900 } else { 990 } {
+            result.push('\n');
+            length = 0;
+        }
+        result.push(it);
+        length = if it == '\n' { 0 } else { length + it.len_utf8() };
+    }
+    result
 }
 
 /// A file in memory: a pipe could block, and the disk may be full.
@@ -79,4 +93,17 @@ pub(super) fn send(address: &str, message: &Message) -> io::Result<()> {
         "sendmail has failed: {}",
         said.lines().next().map_or_else(|| status.to_string(), str::to_owned)
     )))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_line_is_folded_and_loses_nothing() {
+        for text in ["word ".repeat(500), "ü".repeat(2000)] {
+            let folded = folded(&text);
+            assert!(folded.lines().all(|it| it.len() <= 998) && folded.replace('\n', "") == text);
+        }
+    }
 }

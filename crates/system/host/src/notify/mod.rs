@@ -13,6 +13,8 @@ mod watcher;
 mod webhook;
 
 use std::io;
+use std::sync::mpsc;
+use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
@@ -24,6 +26,10 @@ pub use ledger::{Entry, Message};
 pub(crate) use receivers::forget;
 pub use receivers::{Receivers, Target};
 pub use watcher::{Observer, Quality, View, watch};
+pub use webhook::{Format, Webhook};
+
+/// Between two questions whether a host watches.
+const POLL: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum Job {
@@ -33,6 +39,8 @@ pub enum Job {
     Exchange(Box<watcher::Exchange>),
     /// Send a test message to this receiver.
     Test(String),
+    /// The answer is the [`Receivers`] for which the host watches the cluster. Release 0.6.0 does not know it.
+    Served,
 }
 
 /// What a host says about its receivers.
@@ -40,23 +48,31 @@ pub enum Job {
 pub struct Summary {
     receivers: Receivers,
     pub has_sendmail: bool,
+    /// Whether it can use a webhook's format and proxy, which release 0.6.0 cannot.
+    #[serde(default)]
+    pub knows_options: bool,
 }
 
 pub(crate) fn perform(places: &Places, job: Job) -> Reply {
     let answer = match job {
         Job::Configure(receivers) => {
             let receivers = Receivers::change(places, |it| it.merge(&receivers))?;
-            serde_json::to_vec(&Summary { receivers, has_sendmail: mail::program().is_some() })
+            serde_json::to_vec(&Summary {
+                receivers,
+                has_sendmail: mail::program().is_some(),
+                knows_options: true,
+            })
         }
         Job::Exchange(theirs) => serde_json::to_vec(&watcher::answer(*theirs)),
+        Job::Served => serde_json::to_vec(&watcher::served()),
         Job::Test(name) => return Ok(delivery::test(places, &name).map(|()| Answer::Done)?),
     };
     Ok(Answer::Content(answer.map_err(io::Error::other)?.into()))
 }
 
 /// The answer of each node, this one included.
-fn ask_nodes(places: &Places, job: Job) -> io::Result<Vec<(String, Result<Answer, Trouble>)>> {
-    let (fleet, nodes) = (Fleet::open(places)?, facts::nodes(places));
+fn ask_nodes(places: &Places, fleet: &Fleet, job: Job) -> io::Result<Vec<(String, Result<Answer, Trouble>)>> {
+    let nodes = facts::nodes(places);
     if nodes.is_empty() {
         return Err(io::Error::other("this host is not a member of a cluster: run it on a cluster node"));
     }
@@ -71,7 +87,8 @@ fn ask_nodes(places: &Places, job: Job) -> io::Result<Vec<(String, Result<Answer
 /// Sends this host's receivers to all nodes, and takes over what they know better. A node that does not answer gets them later.
 pub fn spread(places: &Places) -> io::Result<Vec<(String, Result<Summary, Trouble>)>> {
     let mut all = Vec::new();
-    for (node, answer) in ask_nodes(places, Job::Configure(Receivers::load(places)?))? {
+    for (node, answer) in ask_nodes(places, &Fleet::open(places)?, Job::Configure(Receivers::load(places)?))?
+    {
         let summary: Result<Summary, _> = answer.and_then(|it| decode(&it));
         if let Ok(summary) = &summary {
             Receivers::change(places, |it| it.merge(&summary.receivers))?;
@@ -81,9 +98,28 @@ pub fn spread(places: &Places) -> io::Result<Vec<(String, Result<Summary, Troubl
     Ok(all)
 }
 
-/// Has each node send a test message.
+/// Waits until the node that watches the cluster has assessed it for this receiver. Returns whether it has.
+pub fn await_watcher(places: &Places, name: &str, target: &Target, patience: Duration) -> io::Result<bool> {
+    let (fleet, deadline) = (Fleet::open(places)?.through_services(), Instant::now() + patience);
+    let (sender, answers) = mpsc::channel();
+    // a host that does not answer must not hold up the others
+    for host in facts::nodes(places).iter().filter_map(|it| fleet.host_of(it)) {
+        let (fleet, sender) = (fleet.clone(), sender.clone());
+        std::thread::Builder::new().spawn(move || {
+            while let Ok(served) = fleet.ask(&host, &Request::Notify(Job::Served)).and_then(|it| decode(&it))
+                && sender.send(served).is_ok()
+            {
+                std::thread::sleep(POLL);
+            }
+        })?;
+    }
+    let next = || answers.recv_timeout(deadline.checked_duration_since(Instant::now())?).ok();
+    Ok(std::iter::from_fn(next).any(|it: Receivers| it.get(name) == Some(target)))
+}
+
+/// Has each node's host service send a test message, as it sends the real ones.
 pub fn test(places: &Places, name: &str) -> io::Result<Vec<(String, Result<(), Trouble>)>> {
-    Ok(ask_nodes(places, Job::Test(name.to_owned()))?
+    Ok(ask_nodes(places, &Fleet::open(places)?.through_services(), Job::Test(name.to_owned()))?
         .into_iter()
         .map(|(node, it)| (node, it.map(drop)))
         .collect())

@@ -6,12 +6,13 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::webhook::Url;
+use super::Webhook;
 use crate::{Places, Secret, files};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Target {
     Mail(String),
+    /// What [`Webhook::stored`] gives.
     Webhook(Secret),
 }
 
@@ -24,7 +25,7 @@ impl Target {
     /// It is neither a mail address nor a URL. The text does not quote it.
     pub fn parse(text: &str) -> Result<Target, String> {
         if text.contains("://") {
-            return Url::parse(text).map(|_| Target::Webhook(text.into()));
+            return Webhook::new(text).map(|it| Target::Webhook(it.stored()));
         }
         let is_plain = |part: &str| {
             !part.is_empty() && part.chars().all(|it| it.is_ascii_alphanumeric() || "._+-='".contains(it))
@@ -43,10 +44,17 @@ impl Target {
     pub fn shown(&self) -> String {
         match self {
             Target::Mail(address) => address.clone(),
-            Target::Webhook(url) => {
-                Url::parse(&String::from_utf8_lossy(url.bytes())).map(|it| it.shown()).unwrap_or_default()
-            }
+            Target::Webhook(_) => self.webhook().map(|it| it.shown()).unwrap_or_default(),
         }
+    }
+
+    pub fn webhook(&self) -> Option<Webhook> {
+        if let Target::Webhook(stored) = self { Webhook::from_stored(stored) } else { None }
+    }
+
+    /// Whether both have the same address or URL, whatever their options.
+    pub fn has_address_of(&self, other: &Target) -> bool {
+        self == other || self.webhook().zip(other.webhook()).is_some_and(|it| it.0.has_url_of(&it.1))
     }
 }
 

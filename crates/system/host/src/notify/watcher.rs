@@ -82,6 +82,8 @@ struct Shared {
     began: Option<Instant>,
     /// When the watching thread last came round.
     watched: Option<Instant>,
+    /// The receivers at the time of the last assessment.
+    served: Receivers,
     /// The peers that lead, and when they last said so.
     leaders: BTreeMap<String, (Quality, Instant)>,
     /// The receivers that a peer has reached.
@@ -143,6 +145,12 @@ pub(super) fn answer(theirs: Exchange) -> Exchange {
     shared.exchange()
 }
 
+/// The receivers that get a message if something happens now. Empty unless this host watches.
+pub(super) fn served() -> Receivers {
+    let shared = shared();
+    if shared.leads { shared.served.clone() } else { Receivers::default() }
+}
+
 /// Runs as long as the host service. Without a receiver, it only looks for one.
 pub fn watch(places: &Places, mut observer: impl Observer) {
     let stored = files::load(&ledger::path(places)).ok().flatten().unwrap_or_default();
@@ -194,6 +202,7 @@ fn assess(observer: &mut impl Observer, tracker: &mut Tracker, quality: Quality)
     let entries = tracker.step(&mut records, &view.services, &view.nodes, observer, now);
     let mut shared = shared();
     shared.ledger.merge(&Ledger { records, messages: Vec::new() }, now);
+    shared.served = shared.receivers.clone();
     if !entries.is_empty() {
         let (node, cluster) = (shared.host().to_owned(), shared.cluster.clone());
         let pending = shared.receivers.all().map(|it| it.0.clone()).collect();
@@ -312,6 +321,7 @@ fn exchange(host: &str) {
 /// Ends when the receiver is removed. Its messages go out in their order.
 fn deliver(places: &Places, name: &str) {
     let (mut first_seen, mut retry) = (BTreeMap::<String, Instant>::new(), None::<(Instant, Duration)>);
+    let mut tried = None;
     loop {
         thread::sleep(TICK / 2);
         let state = shared();
@@ -319,36 +329,37 @@ fn deliver(places: &Places, name: &str) {
         let pending = Vec::from_iter(state.ledger.messages.iter().filter(|it| it.pending.contains(name)));
         first_seen.retain(|id, _| pending.iter().any(|it| it.id == *id));
         pending.iter().for_each(|it| _ = first_seen.entry(it.id.clone()).or_insert_with(Instant::now));
-        let Some(message) = pending.first().map(|it| (*it).clone()) else {
-            retry = None;
-            continue;
+        let is_mine = |message: &Message| {
+            let earlier =
+                state.peers.iter().filter(|it| ***it < *state.host() && **it != message.node).count();
+            message.node == state.host()
+                || first_seen[&message.id].elapsed() >= HANDOVER * (earlier as u32 + 1)
         };
-        let earlier =
-            state.peers.iter().filter(|it| ***it < *state.host() && **it != message.node).count() as u32;
-        let is_mine =
-            message.node == state.host() || first_seen[&message.id].elapsed() >= HANDOVER * (earlier + 1);
+        let due = Vec::from_iter(pending.iter().copied().take_while(|it| is_mine(it)).cloned());
         drop(state);
-        // a new message is worth a new attempt
-        if !is_mine
-            || retry.is_some_and(|(at, pause)| at.elapsed() < pause && first_seen.values().all(|it| *it < at))
+        // a new message, or a change of the receiver, is worth a new attempt
+        retry.take_if(|_| due.is_empty());
+        let attempt = (due.last().map(|it| it.id.clone()), target.clone());
+        if due.is_empty()
+            || retry.is_some_and(|(at, pause)| at.elapsed() < pause) && tried.as_ref() == Some(&attempt)
         {
             continue;
         }
-        match delivery::send(places, name, &target, &message) {
-            Ok(()) => {
-                retry = None;
-                shared()
-                    .ledger
-                    .messages
-                    .iter_mut()
-                    .filter(|it| it.id == message.id)
-                    .for_each(|it| _ = it.pending.remove(name));
+        tried = Some(attempt);
+        let send = |message: &Message| {
+            delivery::send(places, name, &target, message).inspect_err(
+                |error| tracing::warn!(receiver = name, %error, "a notification could not be delivered"),
+            )
+        };
+        let finish = |done: &[Message]| {
+            for it in
+                shared().ledger.messages.iter_mut().filter(|it| done.iter().any(|done| done.id == it.id))
+            {
+                it.pending.remove(name);
             }
-            Err(error) => {
-                tracing::warn!(receiver = name, %error, "a notification could not be delivered");
-                retry = Some((Instant::now(), retry.map_or(RETRIES.start, |it| (it.1 * 2).min(RETRIES.end))));
-            }
-        }
+        };
+        let pause = retry.map_or(RETRIES.start, |it| (it.1 * 2).min(RETRIES.end));
+        retry = (!delivery::in_order(&due, send, finish)).then(|| (Instant::now(), pause));
     }
 }
 
