@@ -15,6 +15,9 @@ pub(super) fn of_failure(
     context: &Context,
 ) -> Vec<String> {
     let Operation { resource: id, node, action, .. } = operation;
+    if context.fence_devices.contains(id) && !failure.is_of_setup() {
+        return vec![format!("Check that {node} can reach the device of {id}, and log in to it")];
+    }
     // any other reason says what it was waiting for
     let may_be_slow = failure.reason.is_empty() || failure.reason.ends_with("activating");
     let timeout =

@@ -646,3 +646,43 @@ fn an_old_record_has_the_start_of_a_fenced_node_before_its_return() {
     );
     assert_eq!(all, ["fencing of node3 was requested by ann"]);
 }
+
+#[test]
+fn fence_devices_that_fail_together_are_not_blamed_on_their_host() {
+    let context = Context { fence_devices: ["pdu1".to_owned(), "pdu2".to_owned()].into(), ..context() };
+    for how in ["status=error exit_reason=unreachable", "status=timeout timeout=20000"] {
+        let failure =
+            |id| format!("1000 operation_done action=start resource={id} node=node1 failed=true {how}\n");
+        let all =
+            incidents(&own::record(&from_text(&(failure("pdu1") + &failure("pdu2"))), &context), &context);
+        assert_eq!(all.len(), 2, "{all:?}");
+        for (it, id) in all.iter().zip(["pdu1", "pdu2"]) {
+            assert!(it.cause.starts_with(&format!("{id} failed on node1")), "{it:?}");
+            assert_eq!(
+                it.prevention,
+                [format!("Check that node1 can reach the device of {id}, and log in to it")]
+            );
+        }
+    }
+}
+
+#[test]
+fn a_restart_loop_is_one_incident_with_all_of_its_outages() {
+    let counts = |times: &[u64]| {
+        let failure = |it: &u64| {
+            format!(
+                "{it} monitor web node1 interval=1000 failed=true exit_reason=gone\n{} stop web node1\n{} start web node1\n{} settled\n",
+                it + 100,
+                it + 200,
+                it + 300
+            )
+        };
+        let journal =
+            format!("1 start web node1\n2 settled\n{}", String::from_iter(times.iter().map(failure)));
+        let all = incidents(&record(&journal), &context()).into_iter().filter(|it| it.failure);
+        Vec::from_iter(all.map(|it| (it.outages.len(), it.steps.len())))
+    };
+    assert_eq!(counts(&[2000, 4000, 6000, 8000, 10_000]), [(5, 5)]);
+    assert_eq!(counts(&[2000, 4000]), [(1, 2); 2]);
+    assert_eq!(counts(&[2000, 4000, 6000, 90_000]), [(3, 5), (1, 2)]);
+}

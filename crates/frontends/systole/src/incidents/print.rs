@@ -1,5 +1,7 @@
 //! Incidents as text.
 
+use std::collections::BTreeMap;
+
 use commands::colour::{self, Colour};
 use commands::{clock, plain};
 use view::incidents::record::Gap;
@@ -10,6 +12,9 @@ const MAX_GAPS: usize = 8;
 
 /// So many errors are listed, the newest ones.
 const MAX_ERRORS: usize = 20;
+
+/// Of more outages of one service in an incident, only the first and the last are listed.
+const MAX_OUTAGES: usize = 3;
 
 pub(super) fn moment(time_ms: u64) -> String {
     format!("{} {}", clock::day(time_ms), clock::time_of_day(time_ms).split('.').next().unwrap_or_default())
@@ -43,9 +48,22 @@ pub(super) fn incident(it: &Incident) {
     if it.open {
         println!("  The record ends before the cluster became idle.");
     }
+    let mut counts = BTreeMap::<&str, usize>::new();
+    it.outages.iter().for_each(|it| *counts.entry(&it.service).or_default() += 1);
+    let mut seen = BTreeMap::<&str, usize>::new();
     for outage in &it.outages {
-        println!("  Downtime: {}", plain(&of_outage(outage)));
-        outage.obstacle.iter().for_each(|it| println!("            kept down by: {}", plain(it)));
+        let (count, number) = (counts[&*outage.service], seen.entry(&outage.service).or_default());
+        *number += 1;
+        if count <= MAX_OUTAGES || *number == 1 || *number == count {
+            println!("  Downtime: {}", plain(&of_outage(outage)));
+            outage.obstacle.iter().for_each(|it| println!("            kept down by: {}", plain(it)));
+        } else if *number == 2 {
+            println!(
+                "  Downtime: {} was down {} more times; --json lists all",
+                plain(&outage.service),
+                count - 2
+            );
+        }
     }
     it.unknown.iter().for_each(|it| println!("  Unknown: {}", plain(it)));
     it.prevention.iter().for_each(|it| println!("  -> {}", plain(it)));

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::nodes::State;
-use super::{MEMORY, Reader, links};
+use super::{MEMORY, Reader, links, loops};
 use crate::incidents::causes::Cause;
 use crate::incidents::record::Gap;
 use crate::incidents::{Incident, Kind, Outage, add_line, evidence, outages, words};
@@ -37,6 +37,7 @@ impl Reader<'_> {
         });
         causes.sort_by_key(|it| it.incident.time_ms);
         causes.iter_mut().for_each(|it| add_unknown(it, gaps));
+        let mut causes = loops::fold(causes, context);
         evidence::attach(&mut causes, &self.record.quotes, context);
         causes.into_iter().map(|it| it.incident).collect()
     }

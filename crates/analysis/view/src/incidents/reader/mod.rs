@@ -4,6 +4,7 @@ mod changes;
 mod fencing;
 mod finish;
 mod links;
+mod loops;
 mod nodes;
 mod operations;
 mod requests;
@@ -40,6 +41,7 @@ pub fn incidents(record: &Record, context: &Context) -> Vec<Incident> {
         quorum_lost: None,
         decided: BTreeMap::new(),
         doubled: BTreeMap::new(),
+        half_migrated: BTreeSet::new(),
     };
     let mut gaps = record.gaps.iter().filter(|it| it.is_notable() || it.is_cluster_down).peekable();
     for fact in &record.facts {
@@ -80,6 +82,8 @@ struct Reader<'r> {
     decided: BTreeMap<&'r str, Vec<(&'r Change, usize)>>,
     /// The last incident with a second copy of each resource.
     doubled: BTreeMap<&'r str, usize>,
+    /// The resources whose live migration has failed, until they are stopped.
+    half_migrated: BTreeSet<&'r str>,
 }
 
 impl<'r> Reader<'r> {
@@ -213,13 +217,18 @@ impl<'r> Reader<'r> {
     fn idle(&mut self) {
         self.nodes.values_mut().for_each(|it| it.fencing_decided = None);
         self.decided.clear();
+        let was_busy = self.find(|it| it.incident.open).is_some();
         for index in &self.recent {
             let cause = &mut self.causes[*index];
             (cause.incident.open, cause.has_settled) = (false, true);
+            cause.is_spent |= match cause.incident.kind {
+                Kind::Change | Kind::Request => true,
+                // nothing else has made the scheduler run, so it has been written
+                Kind::Attribute => !was_busy,
+                _ => false,
+            };
         }
-        let now = self.now;
         self.forget(|it| match it.incident.kind {
-            Kind::Change if it.incident.time_ms < now => true,
             Kind::Join => false,
             Kind::Attribute => !it.affected.is_empty(),
             _ => it.is_considered || !it.affected.is_empty(),
@@ -270,7 +279,12 @@ impl<'r> Reader<'r> {
 
     fn forget_before(&mut self, time: u64) {
         let memory = if self.decided.is_empty() { MEMORY } else { MEMORY_WHILE_BUSY };
-        self.forget(|it| time.saturating_sub(it.last_ms) > memory);
+        // within the precision of the times, the cluster may have become idle before the cause
+        let precision = self.context.precision_ms;
+        self.forget(|it| {
+            time.saturating_sub(it.last_ms)
+                > if it.is_spent && !it.incident.open { precision } else { memory }
+        });
         if self.recent.len() > MAX_RECENT {
             let spare = self.recent.iter().copied().min_by_key(|it| self.causes[*it].incident.open);
             self.recent.retain(|it| Some(*it) != spare);

@@ -15,6 +15,11 @@ impl<'r> Reader<'r> {
     pub(super) fn operation(&mut self, it: &'r Operation, earliest: u64) {
         let began = it.began(earliest);
         let is_service = !self.context.fence_devices.contains(&it.resource);
+        match (&*it.action, matches!(it.outcome, Outcome::Failed(_))) {
+            ("migrate_to" | "migrate_from", true) => _ = self.half_migrated.insert(&it.resource),
+            ("stop" | "start", false) => _ = self.half_migrated.remove(&*it.resource),
+            _ => {}
+        }
         match &it.outcome {
             Outcome::Failed(failure) => {
                 let index = self.failed(it, failure, began);
@@ -112,6 +117,8 @@ impl<'r> Reader<'r> {
         });
         // a resource that has never run may just lack its setup
         let is_unanswered = failure.is_inconclusive() && (!failure.is_of_setup() || is_news);
+        // a fence agent fails or hangs when its device cannot be reached, which says nothing about this host
+        let is_unanswered = is_unanswered && !self.context.fence_devices.contains(id);
         let known = recovery.or_else(|| self.sick_host(id, node, began).filter(|_| is_unanswered));
         known.into_iter().for_each(|index| self.step(index, &text, true));
         let index = known.unwrap_or_else(|| self.begin(Kind::Failure, &text, [id], Some(node)));
@@ -230,6 +237,12 @@ impl<'r> Reader<'r> {
     pub(super) fn second_copy(&mut self, id: &'r str, nodes: &[String]) {
         // a fence device is only monitored where it runs
         if self.context.fence_devices.contains(id) {
+            return;
+        }
+        // Pacemaker counts a resource as active on both nodes of a migration that has failed or was interrupted
+        let is_planned =
+            self.decided.get(id).is_some_and(|all| all.iter().any(|it| it.0.verb == Verb::Migrate));
+        if self.context.is_pacemaker && nodes.len() <= 2 && (is_planned || self.half_migrated.contains(id)) {
             return;
         }
         let same = self.doubled.get(id).copied();

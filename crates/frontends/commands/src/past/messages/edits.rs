@@ -29,10 +29,11 @@ pub(super) fn by_id(id: &str, value: &str) -> Option<Message> {
     setting(id, SETTINGS.iter().find(|it| id.ends_with(*it))?, value)
 }
 
-/// From the attributes of a new `nvpair`.
+/// From the attributes of a new `nvpair`. The attribute manager logs the transient ones itself.
 pub(super) fn added(attributes: &str) -> Option<Message> {
     let value = |pattern| parts(pattern, attributes).map(|it| it[1]);
-    setting(value("*id=\"%\"")?, value("*name=\"%\"")?, value("*value=\"%\"")?)
+    let id = value("*id=\"%\"").filter(|it| !it.starts_with("status-"))?;
+    setting(id, value("*name=\"%\"")?, value("*value=\"%\"")?)
 }
 
 pub(super) fn location(id: &str, is_added: bool) -> Message {

@@ -106,6 +106,7 @@ const CONTROLLER: &[Row] = &[
 
 const OPERATIONS: &[Row] = &[
     ("Result of notify operation for % on", |[id, ..], _| Some(Notified(id.into()))),
+    ("Asking % to execute % on %", |[_, key, node, ..], _| asked(key, node)),
     ("Initiating % operation % *on %", |[verb, key, _, node, ..], _| dispatched(verb, key, node)),
     ("Initiating action %: % % on %", |[_, verb, key, node, ..], _| dispatched(verb, key, node)),
     ("Requesting local execution of % operation for % on %", |[action, id, node, ..], _| {
@@ -234,7 +235,8 @@ const BASED: &[Row] = &[
     ("+ */cib/configuration/*nvpair[@id='%']:*@value=%", |[_, _, id, _, value, _], _| {
         edits::by_id(id, value)
     }),
-    ("++ /cib/configuration/*<nvpair *", |it, _| edits::added(it[1])),
+    // only the first line of a new element has its path
+    ("++ *<nvpair *", |it, _| edits::added(it[1])),
     ("++ /cib/configuration/constraints:*<rsc_location *id=\"%\"", |it, _| {
         Some(edits::location(it[2], true))
     }),
@@ -281,6 +283,13 @@ fn cleanup(resource: Option<&str>) -> Message {
 
 fn dispatched(verb: &str, key: &str, node: &str) -> Option<Message> {
     Some(Began { key: Key::parse(key).filter(|it| it.action == verb)?, node: node.into(), is_by_dc: true })
+}
+
+/// Since 3.0.1 the line has only the key, and that of a notification ends like that of the action.
+fn asked(key: &str, node: &str) -> Option<Message> {
+    let is_notification =
+        |it: &Key| ["_pre_notify", "_post_notify"].iter().any(|end| it.resource.ends_with(end));
+    Some(Began { key: Key::parse(key).filter(|it| !is_notification(it))?, node: node.into(), is_by_dc: true })
 }
 
 fn exit_reason(key: &str, reason: &str) -> Option<Message> {

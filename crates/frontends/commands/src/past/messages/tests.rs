@@ -81,6 +81,8 @@ fn lines_that_only_resemble_an_event_are_ignored() {
         "pacemaker-controld: Result of monitor operation for web on a: pending",
         "pacemaker-controld: Initiating cancel operation web_monitor_10000 on a",
         "pacemaker-controld: Initiating notify operation db_pre_notify_start_0 on a",
+        "pacemaker-controld: Asking a to execute db_post_notify_stop_0 on a",
+        "pacemaker-based: ++     <nvpair id=\"status-1-standby\" name=\"standby\" value=\"on\"/>",
         "pacemaker-fenced: Operation 'on' targeting a by b for pacemaker-controld.1@b: OK",
         "pacemaker-based: Starting Pacemaker CIB manager",
     ] {

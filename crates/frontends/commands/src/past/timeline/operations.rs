@@ -136,9 +136,12 @@ impl<'e> Operations<'e> {
                 ("stop", "start") | ("demote", "promote") | ("migrate_to", "migrate_from")
             ),
         };
+        // since 3.0.1, the DC logs no dispatch to its own node, only the execution
+        let host = |it: &Pending<'_>| &self.entries[it.position].host;
+        let follows = |old: &Pending<'_>| new.is_by_dc || old.is_by_dc && host(old) == host(&new);
         let same = self.pending.range((resource, "")..).take_while(|it| it.0.0 == resource);
         for key in
-            Vec::from_iter(same.filter(|it| new.is_by_dc && is_awaited(it.0.1, it.1.key)).map(|it| *it.0))
+            Vec::from_iter(same.filter(|it| follows(it.1) && is_awaited(it.0.1, it.1.key)).map(|it| *it.0))
         {
             self.pending
                 .remove(&key)

@@ -32,6 +32,8 @@ pub(super) struct Logged {
     pub hash: u64,
     /// Of these copies, the least has the best time and the most details.
     pub source: (bool, bool, usize),
+    /// How often its host's time has gone back in the file, as it does where an excerpt is repeated.
+    pub pass: u32,
 }
 
 /// What one host has written to the current file.
@@ -42,6 +44,9 @@ struct Writer {
     last_of_pacemaker: Option<Stamp>,
     last_of_others: Option<Stamp>,
     last_join_ms: u64,
+    pass: u32,
+    /// The time of its last known message, and the hash of that text.
+    last_message: Option<(Stamp, u64)>,
 }
 
 pub(super) struct Collector {
@@ -81,14 +86,24 @@ impl Collector {
             it.note_date(line.text);
         }
         self.hints.read(&message, line.message);
-        if !writer.is_sync(line, &message) && !matches!(message, Message::Notified(_) | Message::Device(_)) {
+        let (hasher, kind) = (BuildHasherDefault::<DefaultHasher>::new(), std::mem::discriminant(&message));
+        let this = (line.stamp, hasher.hash_one((kind, line.message)));
+        let is_doubled = writer.last_message.replace(this) == Some(this);
+        let is_hint = matches!(message, Message::Notified(_) | Message::Device(_));
+        if !is_doubled && !is_hint && !writer.is_sync(line, &message) {
             let text = Vec::from_iter(messages::split(line.message).0.split_whitespace());
-            let hash =
-                BuildHasherDefault::<DefaultHasher>::new().hash_one((std::mem::discriminant(&message), text));
+            let hash = hasher.hash_one((kind, text));
             let source = (!line.stamp.has_fraction(), line.function.is_empty(), self.file.1);
             self.kept.push(
                 line.stamp,
-                Logged { host: writer.host.clone(), previous: None, message, hash, source },
+                Logged {
+                    host: writer.host.clone(),
+                    previous: None,
+                    message,
+                    hash,
+                    source,
+                    pass: writer.pass,
+                },
             );
         }
         true
@@ -117,6 +132,8 @@ impl Writer {
             last_of_pacemaker: None,
             last_of_others: None,
             last_join_ms: 0,
+            pass: 0,
+            last_message: None,
         }
     }
 
@@ -141,7 +158,14 @@ impl Writer {
             let (message, previous) = (Message::Booted { within_ms: 0 }, Some(Box::new(self.last)));
             kept.push(
                 line.stamp,
-                Logged { host: self.host.clone(), message, previous, hash: 0, source: Default::default() },
+                Logged {
+                    host: self.host.clone(),
+                    message,
+                    previous,
+                    hash: 0,
+                    source: Default::default(),
+                    pass: 0,
+                },
             );
         }
         match message {
@@ -162,6 +186,7 @@ impl Writer {
             }
             _ => {}
         }
+        self.pass += u32::from(line.stamp.approximate_ms() < self.last.approximate_ms());
         self.last = line.stamp;
     }
 
@@ -181,6 +206,7 @@ impl Writer {
                     message,
                     hash: 0,
                     source: Default::default(),
+                    pass: 0,
                 },
             );
         }

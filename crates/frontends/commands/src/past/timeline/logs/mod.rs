@@ -91,15 +91,20 @@ fn without_copies(kept: Newest<Logged>, hosts: &mut Hosts) -> Vec<Entry> {
         |stamp: Stamp, it: &Logged| (it.hash, hosts.nodes[&it.host].clone(), hosts.clocks.time_ms(stamp));
     let mut best = BTreeMap::new();
     for (stamp, logged) in kept.items() {
-        let source = best.entry(key(*stamp, logged)).or_insert(logged.source);
-        *source = logged.source.min(*source);
+        let own = (logged.source, logged.pass);
+        let origin = best.entry(key(*stamp, logged)).or_insert(own);
+        *origin = own.min(*origin);
     }
     let mut entries = Vec::new();
     for (stamp, logged) in kept.into_items() {
         let (hash, host, time_ms) = key(stamp, &logged);
         let copies = best
             .range((hash, host.clone(), time_ms.saturating_sub(COPY))..=(hash, host.clone(), time_ms + COPY));
-        if copies.take(MAX_CANDIDATES).any(|it| *it.1 < logged.source) {
+        // in one file, a copy has the same time
+        let is_better = |(key, origin): (&(_, _, u64), &(_, u32))| {
+            origin.0 < logged.source || key.2 == time_ms && *origin < (logged.source, logged.pass)
+        };
+        if copies.take(MAX_CANDIDATES).any(is_better) {
             continue;
         }
         if !stamp.has_fraction()

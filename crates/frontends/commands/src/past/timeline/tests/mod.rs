@@ -1,6 +1,7 @@
 //! Short logs of known events. Each line is written as `MINUTE:SECOND HOST PROGRAM MESSAGE`.
 
 mod field;
+mod inventions;
 
 use view::incidents::Incident;
 
