@@ -444,14 +444,21 @@ pub fn properties(configuration: &Configuration, wanted: Properties<'_>) -> Vec<
             .map(|option| (property_name(option).to_owned(), option.default.unwrap_or("").to_owned()))
     };
     let is_set = |(name, _): &(String, String)| set.iter().any(|(known, _)| known == name);
+    // it may be set by another of its names
+    let in_force = |name: &str| {
+        let option = cib::options::find(cib::options::CLUSTER_OPTIONS, name);
+        let default = || defaults().find(|(known, _)| option.is_some_and(|it| property_name(it) == known));
+        let value = change::properties::value_in(&set, name).map(str::to_owned);
+        Some((name.to_owned(), value.or_else(|| Some(default()?.1))?))
+    };
     let mut pairs: Vec<(String, String)> = match wanted {
-        Properties::Set => set,
+        Properties::Set => set.clone(),
         Properties::Defaults => defaults().collect(),
-        Properties::All => defaults().filter(|pair| !is_set(pair)).chain(set.clone()).collect(),
-        Properties::Named(names) => {
-            let find = |name: &&str| set.iter().cloned().chain(defaults()).find(|(known, _)| known == name);
-            names.iter().filter_map(find).collect()
+        Properties::All => {
+            let others = defaults().filter(|pair| !is_set(pair)).filter_map(|(name, _)| in_force(&name));
+            others.chain(set.clone()).collect()
         }
+        Properties::Named(names) => names.iter().filter_map(|name| in_force(name)).collect(),
     };
     pairs.sort();
     let lines = pairs.into_iter().map(|(name, value)| format!(" {name}: {value}"));

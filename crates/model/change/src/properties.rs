@@ -41,6 +41,14 @@ pub fn of_all_sets(configuration: &Configuration) -> Vec<Pair> {
         .collect()
 }
 
+/// The value that these pairs give to a property, by any of its names.
+pub fn value_in<'p>(pairs: &'p [Pair], name: &str) -> Option<&'p str> {
+    let value = |name: &str| crate::value_of(pairs, name);
+    let Some(option) = find(CLUSTER_OPTIONS, name) else { return value(name) };
+    let in_force = option.contradiction(value).map_or(name, |it| it.0);
+    value(in_force).or_else(|| option.names().find_map(value))
+}
+
 pub(crate) fn set(
     configuration: &mut Configuration,
     values: &[Pair],

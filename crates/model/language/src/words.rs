@@ -38,6 +38,15 @@ pub fn statements(text: &str) -> Result<Vec<Statement>, Fault> {
     Ok(found)
 }
 
+/// Whether a word comments out a continued line. The name of a node attribute, such as `#uname`, can begin one too.
+fn is_comment(word: &Word, before: &[Word]) -> bool {
+    let begins_line = before.last().is_some_and(|it| it.place.line < word.place.line);
+    let takes_attributes = || before[0].text == "node" || before.iter().any(|it| it.text == "rule");
+    let is_keyword = ["", "op", "params", "meta", "utilization", "attributes", "rule", "and", "or"]
+        .contains(&word.text.trim_start_matches('#'));
+    begins_line && !word.quoted && word.text.starts_with('#') && (is_keyword || !takes_attributes())
+}
+
 enum Line {
     Comment(String),
     Words { words: Vec<Word>, text: String },
@@ -97,7 +106,14 @@ impl<'a> Reader<'a> {
                     text.push(' ');
                 }
                 '\\' if self.continues() => text.push(' '),
-                _ => words.push(self.word(&mut text)?),
+                _ => {
+                    let word = self.word(&mut text)?;
+                    if is_comment(&word, &words) {
+                        let text = "a comment cannot be inside a continued statement: remove the line, or move it above the statement";
+                        return Err(Fault::new(word.place, text));
+                    }
+                    words.push(word);
+                }
             }
         }
         Ok(Some(Line::Words { words, text: text.trim_end().to_owned() }))
@@ -215,6 +231,23 @@ mod tests {
         let found = statements("# first\n#second\nnode n1\nlocation l r rule #uname eq n1\n").unwrap();
         assert_eq!(found[0].comments, ["# first", "#second"]);
         assert_eq!(found[1].words[4].text, "#uname");
+    }
+
+    #[test]
+    fn a_continued_line_is_no_comment_but_may_begin_with_a_node_attribute() {
+        for line in ["# op stop timeout=9", "#op stop timeout=9", "#state=/a"] {
+            let fault =
+                statements(&format!("primitive a Dummy params x=1 \\\n  {line} \\\n  op start")).unwrap_err();
+            assert!(fault.to_string().starts_with("line 2, column 3: a comment cannot be inside"), "{fault}");
+        }
+        assert!(statements("location l a rule 5: x eq 1 \\\n #rule 9: y eq 1").is_err());
+        for text in [
+            "location l a rule 5: \\\n #uname eq n1",
+            "node n1 attributes \\\n #health=red",
+            "tag t \\\n '#a'",
+        ] {
+            assert!(statements(text).is_ok(), "{text}");
+        }
     }
 
     #[test]

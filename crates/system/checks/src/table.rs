@@ -289,7 +289,8 @@ impl Table {
     }
 
     fn add_from(&mut self, file: Option<&Path>, text: &str) -> Vec<(usize, String)> {
-        let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim));
+        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+        let lines = (1..).zip(text.split(['\n', '\r']).map(str::trim));
         let mut errors = Vec::new();
         for (number, line) in lines.filter(|(_, it)| !it.is_empty() && !it.starts_with('#')) {
             match Row::parse(line) {
@@ -394,6 +395,14 @@ mod tests {
         let errors = table.add("a user u\na usr u\na user\na user $u\na user u often\n");
         assert_eq!(Vec::from_iter(errors.iter().map(|it| it.0)), [2, 3, 4, 5]);
         assert_eq!(table.rows("ocf:x:a").len(), 1);
+    }
+
+    #[test]
+    fn each_kind_of_line_end_ends_a_comment() {
+        for end in ["\n", "\r\n", "\r"] {
+            let errors = Table::default().add(&["# ours", "app confg /etc/app", ""].join(end));
+            assert_eq!(Vec::from_iter(errors.iter().map(|it| it.0)), [2], "{end:?}");
+        }
     }
 
     #[test]

@@ -61,8 +61,8 @@ pub(super) fn findings(cluster: Cluster<'_>) -> Vec<Finding> {
     let mut nodes = configuration.node_names();
     nodes.retain(|it| !health.facts.leftovers.contains(it));
     let gaps = gaps_of(&nodes, configuration, cib, now, cluster.manager());
-    // only Systole records the tests
-    if gaps.is_empty() && cluster.manager() == Manager::Systole {
+    // only Systole records the tests, and a configuration alone does not show whose it is
+    if gaps.is_empty() && cluster.manager() == Manager::Systole && cluster.has_status {
         let devices = Devices::read(cib, &RuleInput::at(now.now));
         return health
             .facts

@@ -49,7 +49,9 @@ pub fn severity(finding: &Finding) -> Severity {
         // forms send empty fields, and the preview refuses a move that would not arrive
         EmptyParameter { .. }
         | UnknownParameter { .. }
-        | MissingParameter { fallback: Some(Fallback::Agent | Fallback::Cluster), .. }
+        | MissingParameter {
+            fallback: Some(Fallback::Agent | Fallback::OldName | Fallback::Cluster), ..
+        }
         | UnknownAction { .. }
         | DeprecatedRole { .. }
         | MoveOfInstances { .. } => Severity::Ignored,

@@ -13,6 +13,7 @@ pub fn severity(finding: &Finding) -> Severity {
         MissingParameter { name, fallback: Some(Fallback::Cluster), .. } if name == "port" => {
             Severity::Ignored
         }
+        MissingParameter { fallback: Some(Fallback::OldName), .. } => Severity::Ignored,
         InOtherGroup { .. } | GroupDissolved => Severity::Error,
         AgentUnavailable { .. }
         | UnknownParameter { is_generic: false, .. }

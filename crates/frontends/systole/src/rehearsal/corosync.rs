@@ -31,9 +31,23 @@ pub fn read(
     };
     let invalid = |why: String| Problem::new(exit::DATA, format!("{}: {why}", path.display()));
     let conf = change::corosync::parse(&super::read(file)?).map_err(invalid)?;
+    check_timeouts(&conf).map_err(invalid)?;
     fit(conf, cib).map(Some).map_err(|node| {
         invalid(format!("its nodelist has no node {node}: use the file of the CIB's cluster"))
     })
+}
+
+/// Corosync does not start with a unit or a comment after one of them.
+fn check_timeouts(conf: &Section) -> Result<(), String> {
+    for name in ["token", "token_coefficient", "consensus"] {
+        let value = conf.section("totem").and_then(|it| it.get(name));
+        if let Some(value) = value.filter(|it| it.parse::<u64>().is_err()) {
+            return Err(format!(
+                "totem.{name} is '{value}': write milliseconds, without a unit or a comment"
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn with_installed_token(mut conf: Section) -> Section {
@@ -63,6 +77,14 @@ mod tests {
     fn conf(rest: &str) -> Section {
         let nodes = "nodelist {;node {;name: a;nodeid: 7;};node {;name: b;nodeid: 3;quorum_votes: 2;};};";
         change::corosync::parse(&format!("{nodes}{rest};").replace(';', "\n")).unwrap()
+    }
+
+    #[test]
+    fn a_timeout_that_corosync_refuses_is_an_error() {
+        for line in ["token: 10s", "token: 5000 # slow", "consensus: 6,000", "token_coefficient: -1"] {
+            assert!(check_timeouts(&conf(&format!("totem {{;{line};}}"))).is_err(), "{line}");
+        }
+        assert_eq!(check_timeouts(&conf("totem {;token: 5000;}")), Ok(()));
     }
 
     #[test]

@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::changes::says;
 use crate::remedies::{DELAY, Saved};
 
-/// The command, the file in `storage/`, and parts of the answer. A part that begins with `!` must be missing.
+/// The command, the file in `../field`, and parts of the answer. A part that begins with `!` must be missing.
 const ANSWERS: [(&str, &str, &[&str]); 17] = [
     (
         "doctor",
@@ -53,7 +53,7 @@ const ANSWERS: [(&str, &str, &[&str]); 17] = [
 #[test]
 fn each_saved_cluster_has_its_answer() {
     for (command, file, parts) in ANSWERS {
-        let path = format!("{}/tests/cluster/storage/{file}.xml", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/tests/field/{file}.xml", env!("CARGO_MANIFEST_DIR"));
         let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_systole"));
         program.args(command.split(' '));
         let program = if command.starts_with("metrics") {

@@ -88,8 +88,10 @@ pub enum Holder {
 /// Why a resource may work without a required parameter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fallback {
-    /// The agent has a default, or an old name of the parameter is set.
+    /// The agent has a default.
     Agent,
+    /// An old name of the parameter is set.
+    OldName,
     /// The cluster passes it to fence agents.
     Cluster,
 }

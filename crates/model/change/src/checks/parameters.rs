@@ -77,7 +77,9 @@ impl Check<'_> {
             let name = parameter.name.clone();
             let old = all.iter().filter(|old| old.replaced_with.contains(&name));
             let old_names: Vec<_> = old.map(|old| (old.name.clone(), old.deprecated)).collect();
-            let fallback = if !parameter.required || old_names.iter().any(|(old, _)| self.will_have(old)) {
+            let fallback = if old_names.iter().any(|(old, _)| self.will_have(old)) {
+                Some(Fallback::OldName)
+            } else if !parameter.required {
                 Some(Fallback::Agent)
             } else {
                 (self.is_device && matches!(&*name, "port" | "plug" | "nodename"))
@@ -86,7 +88,9 @@ impl Check<'_> {
             let is_new =
                 self.before.is_none() || self.had(&name) || old_names.iter().any(|(old, _)| self.had(old));
             // nothing is missing if both the agent and the cluster supply it
-            let is_supplied = self.is_device && name == "port" && fallback == Some(Fallback::Agent);
+            let is_supplied = self.is_device
+                && name == "port"
+                && matches!(fallback, Some(Fallback::Agent | Fallback::OldName));
             (is_new && !is_supplied).then_some(Finding::MissingParameter { name, old_names, fallback })
         })
     }

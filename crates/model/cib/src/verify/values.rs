@@ -82,6 +82,22 @@ impl<'c> Check<'c> {
         }
         self.values(&operation.meta, OPERATION_ATTRIBUTES, "operation attribute");
         self.parameters(&operation.instance_attributes);
+        self.misspelt_options(operation);
+    }
+
+    /// The crm language makes any unknown option of an operation a parameter of its agent.
+    fn misspelt_options(&mut self, operation: &Operation) {
+        // these are too much like the names of real parameters, such as `ip`
+        let names = OPERATION_ATTRIBUTES.iter().map(|it| it.name).filter(|it| !matches!(*it, "id" | "name"));
+        for pair in all_pairs(&operation.instance_attributes).chain(all_pairs(&operation.meta)) {
+            if let Some(near) = closest(names.clone(), &pair.name).filter(|near| **near != *pair.name) {
+                let text = format!(
+                    "'{}' is not an option of an operation, so it is only passed to the agent",
+                    pair.name
+                );
+                self.report_pair(Severity::Note, pair, text).suggest(Some(near));
+            }
+        }
     }
 
     /// What agents are given may be anything, but for what nobody types.

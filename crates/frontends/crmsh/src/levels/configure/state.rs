@@ -148,9 +148,8 @@ pub fn get_property(shell: &mut Shell, given: &Given<'_>) -> Done {
 fn value(work: &Work, name: &str) -> Option<String> {
     let configuration = change::Configuration::new(work.edited.clone());
     let sets = configuration.section("crm_config").map(|section| configuration.children(section));
-    let mut pairs = sets.into_iter().flatten().flat_map(|set| configuration.pairs(set));
-    let own = pairs.find(|(pair, _)| pair == name).map(|(_, value)| value);
-    own.or_else(|| {
+    let pairs = Vec::from_iter(sets.into_iter().flatten().flat_map(|set| configuration.pairs(set)));
+    change::properties::value_in(&pairs, name).map(str::to_owned).or_else(|| {
         let option = find(CLUSTER_OPTIONS, name)?;
         let default = option.default?;
         // a default without a value of its own says nothing
