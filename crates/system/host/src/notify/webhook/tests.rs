@@ -20,6 +20,7 @@ fn message(cause: &str) -> Message {
         summary: "shop is down".into(),
         cause: cause.into(),
         advice: "see 'journalctl -u shop@main'".into(),
+        ..Entry::default()
     };
     let (id, cluster, node) = ("n1-1".into(), "c".into(), "n1".into());
     Message { id, at: 0, cluster, node, entries: vec![entry], pending: Default::default() }
