@@ -123,7 +123,9 @@ fn a_misspelt_option_of_an_operation_gets_a_warning() {
         session(&[&load, "systole doctor || true"], 0, warning);
     }
     let with = |words: &str| {
-        format!("systole crm configure primitive a ocf:pacemaker:Dummy op monitor interval=9 {words}")
+        format!(
+            "crm_attribute -n stonith-enabled -v false && systole crm configure primitive a ocf:pacemaker:Dummy op monitor interval=9 {words}"
+        )
     };
     session(&[&with("on_fail=block")], 0, &["did you mean 'on-fail'"]);
     session(&[&with("op_meta enabeld=false")], 0, &["did you mean 'enabled'"]);

@@ -27,7 +27,7 @@ pub(super) struct Cause {
     pub is_considered: bool,
     /// The cluster has been idle since.
     pub has_settled: bool,
-    /// It is a setting or request, and the cluster has become idle after seeing it.
+    /// It is a change of the configuration or a request, and the cluster has become idle after seeing it.
     pub is_spent: bool,
     /// Its node is a member again.
     pub is_repaired: bool,

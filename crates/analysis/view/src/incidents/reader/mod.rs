@@ -217,16 +217,10 @@ impl<'r> Reader<'r> {
     fn idle(&mut self) {
         self.nodes.values_mut().for_each(|it| it.fencing_decided = None);
         self.decided.clear();
-        let was_busy = self.find(|it| it.incident.open).is_some();
         for index in &self.recent {
             let cause = &mut self.causes[*index];
             (cause.incident.open, cause.has_settled) = (false, true);
-            cause.is_spent |= match cause.incident.kind {
-                Kind::Change | Kind::Request => true,
-                // nothing else has made the scheduler run, so it has been written
-                Kind::Attribute => !was_busy,
-                _ => false,
-            };
+            cause.is_spent = matches!(cause.incident.kind, Kind::Change | Kind::Request);
         }
         self.forget(|it| match it.incident.kind {
             Kind::Join => false,

@@ -33,7 +33,6 @@ fn news_explains_a_decision_only_until_the_cluster_is_idle() {
             "crmd Transition 2 aborted by deletion of lrm_resource[@id='web']: Resource state removal",
             "history of web",
         ),
-        ("attrd Setting pingd[a]: 100 -> 50", "the attribute pingd of a"),
         (
             "cib Completed cib_apply_diff operation for section 'all': OK (rc=0, origin=a/cibadmin/2, version=0.9.0)",
             "cibadmin",
