@@ -3,6 +3,7 @@
 use xml::NodeId;
 
 use crate::operations::modern_role;
+use crate::services::{Service, Services};
 use crate::{Configuration, Note, Pair, Refusal, Review};
 
 /// A resource's score on one node.
@@ -75,7 +76,8 @@ pub struct TicketConstraint {
     pub loss_policy: Option<String>,
 }
 
-/// The same resource and node again replace the old constraint, unless it has rules, so that scores never add up.
+/// The same resource and node again replace the old constraint, unless it has rules, so that scores never add up. A constraint
+/// that makes the node a member of a replicated database stays beside a mere preference, because its copy would stop without it.
 pub(crate) fn add_location(
     configuration: &mut Configuration,
     location: &Location,
@@ -99,7 +101,12 @@ pub(crate) fn add_location(
             && configuration.attribute(old, attribute) == subject
             && configuration.attribute(old, "node").eq_ignore_ascii_case(node)
             && configuration.child(old, "rule").is_none();
-        if same_pair || location.id.as_deref() == Some(configuration.id(old)) {
+        let is_membership = || {
+            location.resource_discovery.is_none()
+                && configuration.attribute(old, "resource-discovery") == "exclusive"
+                && Services::of(configuration).find(subject).is_some_and(Service::is_database)
+        };
+        if same_pair && !is_membership() || location.id.as_deref() == Some(configuration.id(old)) {
             configuration.document.remove(old);
         }
     }

@@ -4,11 +4,13 @@
 
 mod database;
 pub mod jobs;
+mod notices;
 mod report;
 mod risks;
 mod storage;
 
 pub use database::{Database, Layout, Member};
+pub use notices::{Notice, Notices};
 pub use report::{Commits, Problem, Report, State};
 pub use risks::{StuckArchiver, Subscription, Subscriptions};
 pub use storage::{LayoutFault, Root, RootKind, StorageRisk};

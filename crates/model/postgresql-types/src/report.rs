@@ -103,6 +103,7 @@ pub struct Report {
     pub progress: Option<u8>,
     pub storage: Vec<StorageRisk>,
     pub archiver: Option<StuckArchiver>,
+    pub consumers: crate::Notices,
     /// Only the primary reports them.
     pub subscriptions: Subscriptions,
     pub problem: Option<(Problem, String)>,
@@ -146,7 +147,9 @@ impl Problem {
                 format!("restore the role 'systole', and its lines in pg_hba.conf on {node}")
             }
             Problem::RepairStopped => format!("fix that; then {rebuild}"),
-            Problem::ArchiveGap => "take a new base backup".to_owned(),
+            Problem::ArchiveGap => {
+                "unless the archive has that WAL intact, take a new base backup".to_owned()
+            }
         }
     }
 }
@@ -163,6 +166,7 @@ impl Report {
             progress: None,
             storage: Vec::new(),
             archiver: None,
+            consumers: crate::Notices::default(),
             subscriptions: Subscriptions::default(),
             problem: None,
         }
@@ -194,6 +198,7 @@ impl Report {
                 ("progress", number) => report.progress = number.parse().ok(),
                 ("storage", value) => report.storage.extend(value.split(';').filter_map(StorageRisk::parse)),
                 ("archiver", value) => report.archiver = StuckArchiver::parse(value),
+                ("consumers", value) => report.consumers = crate::Notices::parse(value),
                 ("subscriptions", value) => report.subscriptions = Subscriptions::parse(value),
                 ("problem", name) => {
                     report = report.with_problem(Problem::parse(name).unwrap_or(Problem::RepairFailed), text)
@@ -216,6 +221,7 @@ impl fmt::Display for Report {
             self.progress.map(|it| format!("progress={it}")),
             StorageRisk::word_of(&self.storage).map(|it| format!("storage={it}")),
             self.archiver.as_ref().map(|it| format!("archiver={}", it.word())),
+            self.consumers.word().map(|it| format!("consumers={it}")),
             self.subscriptions.word().map(|it| format!("subscriptions={it}")),
             self.problem.as_ref().map(|(problem, text)| format!("problem={}: {text}", problem.name())),
         ];

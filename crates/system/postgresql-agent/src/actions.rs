@@ -143,6 +143,7 @@ fn obstacle(instance: &Instance) -> io::Result<Option<(Problem, String)>> {
 
 fn start_standby(instance: &Instance) -> Result<(), Failure> {
     if let Some((problem, text)) = obstacle(instance)? {
+        crate::stray::announce(instance);
         instance.publish(&Report::new(State::Stopped).with_problem(problem, &text), None);
         return Err(Failure(ERROR, format!("{text}: {}", problem.remedy(&instance.name))));
     }
@@ -200,8 +201,8 @@ fn shut_down(instance: &Instance, timeout: Duration) -> io::Result<()> {
     if instance.role() == Some(Role::Primary) && !is_hung {
         checkpoint(instance, timeout / 3);
     }
-    server::stop(
-        &instance.layout().datadir,
+    server::shut_down(
+        instance,
         if is_hung { Duration::ZERO } else { timeout.saturating_sub(began.elapsed()) },
     )
 }

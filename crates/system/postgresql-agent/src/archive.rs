@@ -16,6 +16,7 @@ use std::fs;
 use std::io;
 use std::ops::Range;
 use std::path::PathBuf;
+use std::process::Command;
 
 use postgresql_rule::History;
 
@@ -24,6 +25,7 @@ use crate::instance::Instance;
 use crate::notes::{self, Durable, Volatile, names_in};
 use crate::process::{self, seconds};
 use crate::psql::Session;
+use crate::query::Access;
 
 /// Inherited files that the agent has to offer.
 #[derive(Default)]
@@ -166,8 +168,23 @@ fn backlog(
     (timeline..history.timeline, first..history.begin() / size, known.is_some())
 }
 
-fn note_gap(instance: &Instance, name: &str) -> io::Result<()> {
-    let text = format!("the WAL from {name} on may not have been archived, and this copy no longer has it");
+/// The last segment of this timeline that its primary has archived, if that member answers and has not crashed since. A member's own
+/// note can be older, as when it was catching up. That the note is on this timeline shows that the earlier ones were dealt with.
+fn archived_by_others(instance: &Instance, timeline: u32, size: u64) -> Option<(u32, u64)> {
+    let ask = |name: String| {
+        let statement =
+            "SELECT last_archived_wal FROM pg_stat_archiver WHERE current_setting('archive_mode') = 'on'";
+        let mut server = instance.connect(&name, Access::Plain, seconds(2)).ok()?;
+        let is_ours = server.status().ok()?.is_ours;
+        parse_segment(server.session.column(statement).ok()?.first()?, size)
+            .filter(|it| is_ours && it.0 == timeline)
+    };
+    instance.database.names().into_iter().filter(|it| *it != instance.name).find_map(ask)
+}
+
+fn note_gap(instance: &Instance, first: &str, last: &str) -> io::Result<()> {
+    let files = if first == last { first.to_owned() } else { format!("{first} to {last}") };
+    let text = format!("the WAL {files} is not known to be archived, and this copy no longer has it");
     instance.volatile.set(Volatile::ArchiveGap, &text)
 }
 
@@ -189,36 +206,42 @@ pub fn unarchived(instance: &Instance, timeline: u32) -> io::Result<Unarchived> 
     let present = names_in(&instance.data("pg_wal"))?;
     let oldest =
         present.iter().filter_map(|it| parse_segment(it, size)).map(|it| it.1).min().unwrap_or(u64::MAX);
-    let archived = instance.durable.get(Durable::Archived).and_then(|it| parse_segment(&it, size));
+    let mut archived = instance.durable.get(Durable::Archived).and_then(|it| parse_segment(&it, size));
+    if let Some((noted, _)) = archived.filter(|it| it.0 < timeline && it.1 + 1 < oldest) {
+        archived = archived.max(archived_by_others(instance, noted, size));
+    }
     let (timelines, segments, is_known) = backlog(&history, archived, oldest, size);
     let name = |number: u64| segment_name(history.timeline_until((number + 1) * size), number, size);
     let (present, gone): (Vec<_>, Vec<_>) = (segments.start.max(oldest)..segments.end)
         .map(name)
         .partition(|it| instance.data("pg_wal").join(it).exists());
-    let too_old = (segments.start < oldest && !segments.is_empty()).then(|| name(segments.start));
-    if let Some(first) = too_old.as_ref().or(gone.first()).filter(|_| is_known) {
-        note_gap(instance, first)?;
+    let mut missing = (segments.start..oldest.min(segments.end)).map(name).chain(gone);
+    if let Some(first) = missing.next().filter(|_| is_known) {
+        note_gap(instance, &first, missing.next_back().as_ref().unwrap_or(&first))?;
     }
     let histories = timelines.map(history_name).filter(|it| instance.data("pg_wal").join(it).exists());
     let files = histories.chain(present).filter(|it| !is_ready(instance, it)).collect();
     Ok(Unarchived { files, are_needed: is_known })
 }
 
-fn expand(command: &str, name: &str) -> String {
-    let parts = command.split("%%").map(|it| it.replace("%p", &format!("pg_wal/{name}")).replace("%f", name));
+fn expand(command: &str, name: &str, path: &str) -> String {
+    let parts = command.split("%%").map(|it| it.replace("%f", name).replace("%p", path));
     Vec::from_iter(parts).join("%")
+}
+
+/// `archive_command` for one file, as the archiver runs it. It outlives the job, whose end must not leave half a file in the archive.
+pub fn shell(instance: &Instance, command: &str, name: &str, path: &str) -> Command {
+    let (mut shell, datadir) = (process::as_owner("sh"), &instance.layout().datadir);
+    process::in_new_session(&mut shell).envs(instance.environment()).env("PGDATA", datadir);
+    shell.args(["-c", &expand(command, name, path)]).current_dir(datadir);
+    shell
 }
 
 /// Runs the command as the archiver does, and then marks each file as done. Gives the files for which the command has failed.
 pub fn offer(instance: &Instance, command: &str, unarchived: Unarchived) -> io::Result<Vec<String>> {
     let mut refused = Vec::new();
     for name in unarchived.files {
-        let mut shell = process::as_owner("sh");
-        shell.envs(instance.environment());
-        shell
-            .args(["-c", &expand(command, &name)])
-            .current_dir(&instance.layout().datadir)
-            .env("PGDATA", &instance.layout().datadir);
+        let mut shell = shell(instance, command, &name, &format!("pg_wal/{name}"));
         let exists = || instance.data("pg_wal").join(&name).exists();
         match exists().then(|| process::text(&mut shell, seconds(600))) {
             Some(Ok(_)) => instance.log(format!("archived {name} for an earlier primary")),
@@ -228,7 +251,7 @@ pub fn offer(instance: &Instance, command: &str, unarchived: Unarchived) -> io::
                 refused.push(name.clone());
             }
             _ if unarchived.are_needed && !instance.volatile.has(Volatile::ArchiveGap) => {
-                note_gap(instance, &name)?
+                note_gap(instance, &name, &name)?
             }
             _ => instance.log(format!("{name} is gone, which an earlier primary may have archived")),
         }
@@ -257,7 +280,12 @@ pub fn finish(instance: &Instance, timeline: u32) -> io::Result<Vec<String>> {
                 .to_owned(),
         );
     }
-    said.extend(instance.volatile.get(Volatile::ArchiveGap).map(|it| it + ": take a new base backup"));
+    said.extend(
+        instance
+            .volatile
+            .get(Volatile::ArchiveGap)
+            .map(|it| it + ": unless the archive has it intact, take a new base backup"),
+    );
     Ok(said)
 }
 
@@ -299,6 +327,6 @@ mod tests {
 
     #[test]
     fn placeholders_are_those_of_postgresql() {
-        assert_eq!(expand("cp %p /a/%f; date +%%p %x", "F"), "cp pg_wal/F /a/F; date +%p %x");
+        assert_eq!(expand("cp %p /a/%f; date +%%p %x", "F", "pg_wal/F"), "cp pg_wal/F /a/F; date +%p %x");
     }
 }

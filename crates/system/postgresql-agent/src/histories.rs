@@ -10,6 +10,7 @@ use postgresql_rule::{History, print_lsn};
 use crate::instance::Instance;
 use crate::notes::{self, names_in};
 use crate::process::{self, seconds};
+use crate::stray;
 
 pub fn history_name(timeline: u32) -> String {
     format!("{timeline:08X}.history")
@@ -107,6 +108,10 @@ impl Instance {
     /// For a stopped server. A history file without its WAL would hide the end of the timeline before it.
     pub fn tidy_histories(&self) -> io::Result<()> {
         let own = self.stored_timeline()?;
+        if let Some(timeline) = self.target_above(own)? {
+            // a full disk must not keep the server from starting
+            let _ = stray::note(self, timeline);
+        }
         for timeline in self.numbers_above(own)? {
             notes::remove(&self.history_path(timeline))?;
             notes::remove(&self.data("pg_wal/archive_status").join(history_name(timeline) + ".ready"))?;

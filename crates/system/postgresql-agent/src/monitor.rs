@@ -8,8 +8,8 @@ use postgresql_types::{PRIMARY_SCORE, Problem, Report, State};
 use crate::actions::{ERROR, FAILED_PROMOTED, Failure, NOT_RUNNING, PROMOTED, SUCCESS};
 use crate::instance::{Instance, Role};
 use crate::notes::{Durable, Volatile};
-use crate::query::{Access, ROLE};
-use crate::{job, server};
+use crate::query::ROLE;
+use crate::{busy, job, server, stray};
 
 pub fn monitor(instance: &Instance, is_probe: bool, timeout: Duration) -> Result<u8, Failure> {
     if !instance.is_handed_over() {
@@ -36,6 +36,7 @@ pub fn monitor(instance: &Instance, is_probe: bool, timeout: Duration) -> Result
         Err(error) => {
             // the demotion or the stop withdraws the score, so that the cluster records the failure before its effects
             let _ = job::end(instance);
+            stray::announce(instance);
             instance.publish_report(&Report { votes: false, ..Report::new(State::Waiting) });
             Err(Failure(
                 if instance.role() == Some(Role::Primary) { FAILED_PROMOTED } else { ERROR },
@@ -84,8 +85,13 @@ fn examine(instance: &Instance, timeout: Duration) -> io::Result<u8> {
             failed("the server was started outside the cluster")
         };
     }
-    let asked = instance.connect(&instance.name, Access::Plain, timeout).and_then(|mut it| it.status());
     let is_primary = role == Some(Role::Primary);
+    let Some(asked) = busy::status(instance, timeout).transpose() else {
+        return match instance.data("standby.signal").exists() {
+            true => Ok(if is_primary { PROMOTED } else { SUCCESS }),
+            false => failed("the server was promoted outside the cluster"),
+        };
+    };
     match asked {
         Ok(status) if status.timeline.is_none() && is_primary => {
             failed("the primary was restarted outside the cluster")

@@ -32,6 +32,8 @@ pub enum Durable {
     Archived,
     /// The present `wal_keep_size`, which `server.conf` includes.
     Retention,
+    /// The highest timeline of data or history files that this member has given up.
+    SeenTimeline,
 }
 
 /// In `/run`.
@@ -40,6 +42,12 @@ pub enum Volatile {
     Role,
     /// The monitor has had no answer, so a stop does not wait for a clean shutdown.
     Hung,
+    /// The job writes it whenever the server has answered in its session.
+    Answered,
+    /// Since when the server has had no room for the monitor's connection.
+    Busy,
+    /// The primary's timeline, and its replication clients that are not members.
+    Clients,
     /// Each monitor writes it. The job ends when they stop.
     Monitored,
     /// The attributes as they were last published.
@@ -79,6 +87,7 @@ impl Note for Durable {
             Durable::Volumes => "volumes.json",
             Durable::Archived => "archived",
             Durable::Retention => "retention.conf",
+            Durable::SeenTimeline => "seen-timeline",
         }
     }
 }
@@ -90,6 +99,9 @@ impl Note for Volatile {
         match self {
             Volatile::Role => "role",
             Volatile::Hung => "hung",
+            Volatile::Answered => "answered",
+            Volatile::Busy => "busy",
+            Volatile::Clients => "clients",
             Volatile::Monitored => "monitored",
             Volatile::Score => "score",
             Volatile::Report => "report",

@@ -116,6 +116,12 @@ pub fn in_new_session(command: &mut Command) -> &mut Command {
     unsafe { command.pre_exec(|| checked(libc::setsid())) }
 }
 
+/// Only root can lower the score, and not in every container.
+pub fn adjust_oom_score(pid: u32, score: &str) -> io::Result<()> {
+    let script = format!("/bin/echo {score} >/proc/{pid}/oom_score_adj");
+    text(as_root("sh").args(["-c", &script]), seconds(10)).map(drop)
+}
+
 /// A negative id is a process group. It may have ended already.
 pub fn signal(pid: i32, signal: libc::c_int) {
     if pid.abs() > 1 {

@@ -71,6 +71,7 @@ pub fn promote(instance: &Instance, timeout: Duration) -> Result<(), Failure> {
         instance.publish(&Report::new(State::Unusable), None);
         return Err(Failure(ERROR, format!("{REFUSED}this copy is under repair")));
     }
+    crate::conflicts::watch_candidate(instance);
     let (problem, text) = match attempts(instance, Instant::now() + timeout) {
         Ok(commits) => {
             instance.volatile.clear(Volatile::Failed)?;

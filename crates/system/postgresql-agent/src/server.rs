@@ -4,15 +4,22 @@ use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::instance::{Instance, Role};
+use crate::leftover;
 use crate::notes::{self, Durable, Volatile, names_in};
 use crate::process::{self, seconds, wait_for};
 use crate::settings::{SYNCHRONOUS, alter_system};
 
 /// Of a stop's timeout, for the steps after a fast shutdown.
 const KILL_TIME: Duration = seconds(15);
+
+/// How long the archiver may go on after the primary has shut down, and its standbys have all WAL.
+const ARCHIVER_TIME: Duration = seconds(3);
+
+/// As in the units of Debian's packages.
+const OOM_SCORE: &str = "-900";
 
 /// A live process of a server.
 pub struct Process {
@@ -62,6 +69,11 @@ impl Process {
         fs::read_link(format!("/proc/{}/ns/pid", self.pid)).ok() == fs::read_link("/proc/self/ns/pid").ok()
     }
 
+    /// Whether its title has this word.
+    fn is_called(&self, name: &str) -> bool {
+        self.command().split([' ', '\0']).any(|word| word == name)
+    }
+
     pub fn command(&self) -> String {
         String::from_utf8_lossy(&fs::read(format!("/proc/{}/cmdline", self.pid)).unwrap_or_default())
             .into_owned()
@@ -89,8 +101,7 @@ pub fn socket(instance: &Instance) -> io::Result<String> {
 /// Whether a server that accepts no connections has replayed all its WAL. Until then, its startup process does not sleep.
 pub fn has_replayed(instance: &Instance) -> bool {
     let all = processes(&instance.layout().datadir);
-    let is_startup = |it: &&Process| it.command().split([' ', '\0']).any(|word| word == "startup");
-    let Some(startup) = all.iter().find(is_startup) else { return false };
+    let Some(startup) = all.iter().find(|it| it.is_called("startup")) else { return false };
     let sleeps = |_: &u32| {
         thread::sleep(Duration::from_millis(25));
         Process::read(startup.pid).is_some_and(|it| it.state == 'S')
@@ -100,8 +111,45 @@ pub fn has_replayed(instance: &Instance) -> bool {
 
 /// Ends all processes of the server: with a fast shutdown if there is time for one.
 pub fn stop(datadir: &Path, timeout: Duration) -> io::Result<()> {
-    let has_ended = |timeout| {
-        wait_for(timeout, || Ok(processes(datadir).is_empty().then_some(()))).map(|it| it.is_some())
+    stop_with(datadir, timeout, |_| {})
+}
+
+/// Like [`stop`], but a primary does not wait for its archive. `leftover.rs` takes care of the WAL that is not archived yet.
+pub fn shut_down(instance: &Instance, timeout: Duration) -> io::Result<()> {
+    let (datadir, mut since) = (&instance.layout().datadir, Instant::now());
+    stop_with(datadir, timeout, |all| {
+        if all.iter().any(|it| it.is_called("walsender") || it.is_called("checkpointer")) {
+            since = Instant::now();
+        }
+        if since.elapsed() < ARCHIVER_TIME {
+            return;
+        }
+        since = Instant::now();
+        let postmaster = postmaster(datadir).map(|it| it.process.pid);
+        let archiver = all.iter().find(|it| it.is_called("archiver") && Some(it.parent) == postmaster);
+        // the agent cannot call an archive_library, so only this server can archive that WAL
+        let may_end = |_: &&Process| {
+            instance.control().is_ok_and(|it| it.state == "shut down")
+                && instance.configured("archive_library").is_ok_and(|it| it.is_empty())
+                && leftover::note_interruption(instance).is_ok()
+        };
+        if let Some(archiver) = archiver.filter(may_end) {
+            instance.log("ending the archiver, which is all that is left after a clean shutdown");
+            // Its command may finish. Any other signal would reach that too, and leave half a file in the archive.
+            process::signal(archiver.pid, libc::SIGKILL);
+        }
+    })
+}
+
+/// `on_wait` gets the remaining processes again and again.
+fn stop_with(datadir: &Path, timeout: Duration, mut on_wait: impl FnMut(&[Process])) -> io::Result<()> {
+    let mut has_ended = |timeout| {
+        let look = || {
+            let left = processes(datadir);
+            on_wait(&left);
+            Ok(left.is_empty().then_some(()))
+        };
+        wait_for(timeout, look).map(|it| it.is_some())
     };
     let is_frozen = processes(datadir).iter().any(|it| it.state == 'T');
     if let Some(postmaster) = postmaster(datadir).filter(|_| !timeout.is_zero() && !is_frozen) {
@@ -137,7 +185,7 @@ pub fn launch(instance: &Instance) -> io::Result<()> {
     alter_system(datadir, &[("primary_conninfo", None), (SYNCHRONOUS, None)])?;
     // then even a promotion by hand acknowledges nothing
     instance.write_settings(Some(&instance.quorum()))?;
-    [Volatile::Synchronous, Volatile::NoHeir, Volatile::Hung]
+    [Volatile::Synchronous, Volatile::NoHeir, Volatile::Hung, Volatile::Busy, Volatile::Answered]
         .into_iter()
         .try_for_each(|it| instance.volatile.clear(it))?;
     instance.set_role(Role::Starting)?;
@@ -151,11 +199,24 @@ pub fn launch(instance: &Instance) -> io::Result<()> {
             command.args(["-c", &format!("{name}={minimum}")]);
         }
     }
+    // a full disk must not keep the server from starting
+    let keeps_wal = leftover::keep(instance).unwrap_or_else(|error| {
+        instance.log(format!("cannot keep the WAL that is not archived: {error}"));
+        true
+    });
+    if keeps_wal {
+        command.args(["-c", "wal_recycle=off"]);
+    }
+    // the postmaster's children give up its protection from the OOM killer
+    command.env("PG_OOM_ADJUST_FILE", "/proc/self/oom_score_adj");
     // by these, fast detection finds a server that the job has started
     command
         .env("OCF_RESOURCE_INSTANCE", &instance.database.resource)
         .env("OCF_RESKEY_CRM_meta_on_node", &instance.name);
     let mut child = process::in_new_session(&mut command).stdout(log.try_clone()?).stderr(log).spawn()?;
+    if let Err(error) = process::adjust_oom_score(child.id(), OOM_SCORE) {
+        instance.log(format!("cannot protect the server from the OOM killer: {error}"));
+    }
     let has_begun = wait_for(seconds(120), || match child.try_wait()? {
         Some(_) => Err(io::Error::other(format!("the server does not start: {}", last_error(&path, logged)))),
         None => Ok(postmaster(datadir).filter(|it| !it.status.is_empty())),

@@ -14,7 +14,7 @@ use crate::instance::Instance;
 use crate::notes::Volatile;
 use crate::process::{seconds, wait_for};
 use crate::query::{Access, Server};
-use crate::server;
+use crate::{server, stray};
 
 /// How long members are waited for that accept no connection. One that replays its WAL has until the deadline.
 const ABSENT: Duration = seconds(10);
@@ -100,8 +100,11 @@ fn ask(
     }
 }
 
-/// A member may not count as the heir after it has rejoined the cluster.
+/// A member may not count as the heir after it has rejoined the cluster. A timeline that it has seen counts as a promise.
 pub fn own_view(instance: &Instance, mut answer: Answer) -> Answer {
+    if answer.name == instance.name && stray::seen(instance) > answer.marks.promise() {
+        answer.marks.0.push(Mark::Promise(stray::seen(instance)));
+    }
     if answer.name == instance.name && instance.volatile.has(Volatile::NoHeir) {
         answer.marks.0.retain(|it| !matches!(it, Mark::Heir(_)));
     }

@@ -121,4 +121,10 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (74, &[Warning], "The user of a service on shared storage has different numbers on two hosts."),
     (75, &[Warning], "The removal of a replicated database has not finished."),
     (79, &[Warning], "The storage of a replicated database hinders the repair of a copy."),
+    (
+        80,
+        &[Warning],
+        "A replication slot keeps WAL on a standby, or an outside standby does not follow the primary.",
+    ),
+    (81, &[Warning], "A restore of a replicated database may follow a timeline that was begun by hand."),
 ];

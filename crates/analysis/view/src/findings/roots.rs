@@ -271,6 +271,8 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
             trouble:
                 DatabaseTrouble::Archiver
                 | DatabaseTrouble::Storage
+                | DatabaseTrouble::Consumer
+                | DatabaseTrouble::Timeline
                 | DatabaseTrouble::Subscription
                 | DatabaseTrouble::Removal,
             ..

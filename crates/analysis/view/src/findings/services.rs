@@ -99,6 +99,12 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
         Cause::Database { trouble: DatabaseTrouble::Storage, .. } => {
             (79, "a copy that fails or falls behind stays out for longer, or for good")
         }
+        Cause::Database { trouble: DatabaseTrouble::Consumer, .. } => {
+            (80, "its consumer gets no new data, and an unused slot fills the disk")
+        }
+        Cause::Database { trouble: DatabaseTrouble::Timeline, .. } => {
+            (81, "a restore follows the highest timeline, and would silently lack the later commits")
+        }
         Cause::Database { trouble: DatabaseTrouble::Subscription, .. } => {
             (69, "it confirms rows before a standby has them, and the publisher does not send them again")
         }

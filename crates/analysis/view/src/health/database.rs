@@ -375,6 +375,7 @@ impl Database {
         [
             self.stuck_archivers(),
             self.storage_risks(),
+            self.consumer_risks(),
             self.unsafe_subscriptions(),
             Vec::from_iter(self.unfinished_removal()),
         ]

@@ -5,6 +5,7 @@
 
 mod addresses;
 pub(crate) mod client_links;
+mod consumers;
 pub mod copies;
 pub mod database;
 mod differences;

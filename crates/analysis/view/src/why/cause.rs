@@ -268,6 +268,10 @@ pub enum DatabaseTrouble {
     Archiver,
     /// A repair of a copy would be impossible, or need a whole copy without cause.
     Storage,
+    /// A replication slot keeps WAL on a standby, or an outside standby does not follow.
+    Consumer,
+    /// The archive may have a higher timeline than the primary's.
+    Timeline,
     /// A failover can lose rows of a logical subscription.
     Subscription,
     /// `systole database remove` has begun, and has not finished.

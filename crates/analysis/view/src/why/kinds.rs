@@ -54,6 +54,8 @@ impl Cause {
                 trouble:
                     DatabaseTrouble::Archiver
                     | DatabaseTrouble::Storage
+                    | DatabaseTrouble::Consumer
+                    | DatabaseTrouble::Timeline
                     | DatabaseTrouble::Subscription
                     | DatabaseTrouble::Removal,
                 ..

@@ -52,6 +52,7 @@ const DOCUMENTS: [&str; 9] = [
 ];
 
 const PAM: &str = "etc/pam.d/systole";
+const NEEDRESTART: &str = "etc/needrestart/conf.d/systole.conf";
 
 /// Schemas that older releases of `pacemaker-common` lack; they are linked at installation where they are missing.
 const SCHEMAS: [&str; 6] = ["3.6", "3.7", "3.8", "3.9", "3.10", "4.0"];
@@ -233,10 +234,11 @@ impl Tree {
             ("packaging/guard-script.conf", "usr/share/systole/guard-script.conf"),
             ("packaging/guard-socket.conf", "usr/share/systole/guard-socket.conf"),
             ("packaging/pam", PAM),
+            ("packaging/needrestart.conf", NEEDRESTART),
         ];
         files.into_iter().try_for_each(|(from, to)| self.write(to, &self.read(from)?, 0o644))?;
-        // an administrator's changes of it outlast an upgrade
-        self.write("DEBIAN/conffiles", &format!("/{PAM}\n"), 0o644)
+        // an administrator's changes of these outlast an upgrade
+        self.write("DEBIAN/conffiles", &format!("/{PAM}\n/{NEEDRESTART}\n"), 0o644)
     }
 
     /// Agents of the package `pacemaker` that other programs look for by their paths (rule 6.15).

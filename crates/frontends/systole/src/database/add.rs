@@ -12,6 +12,7 @@ use commands::{Problem, Session, exit};
 use postgresql_types::jobs::{Job, Replaces};
 use postgresql_types::{Database, size};
 
+use super::address::{is_left, take_over};
 use super::survey::{self, Survey, refuse};
 use super::{find, hosts, progress, refusal, unchanged};
 
@@ -23,7 +24,7 @@ pub struct Add {
     /// The kind of database
     #[arg(value_parser = ["postgresql"])]
     kind: String,
-    /// A free address that follows the primary; the prefix length is optional
+    /// A free address that follows the primary, or the one that 'remove' has left; the prefix length is optional
     #[arg(long, value_name = "ADDRESS[/PREFIX]")]
     ip: String,
     /// Two to five nodes for the copies, with this one. Default: all
@@ -170,15 +171,20 @@ impl Add {
             return usage(format!("--replace {node}: that is not one of the standbys"));
         }
         change::configuration::check_id(name, "name").map_err(|text| Problem::new(exit::USAGE, text))?;
-        let taken = [name.to_owned(), ids::clone(name), ids::address(name, 1)]
+        let has_address = is_left(configuration, name, address, self.address()?.1);
+        let taken = [name.to_owned(), ids::clone(name)]
             .into_iter()
+            .chain((!has_address).then(|| ids::address(name, 1)))
             .find(|it| configuration.defines(it));
         let taken = taken
             .map(|id| format!("the id {id} is in use: remove that resource, or choose another with --name"));
         refuse(survey::of_cluster(&now, &nodes).into_iter().chain(taken).collect())?;
         eprintln!("Checking {}...", nodes.join(", "));
         let survey = Survey::take(watch.session, &first, &nodes, self.port)?;
-        let prefix = check_address(watch.session.client()?, configuration, address, &nodes);
+        let prefix = match has_address {
+            true => Ok(None),
+            false => check_address(watch.session.client()?, configuration, address, &nodes),
+        };
         let of_address = prefix.as_ref().err().map(ToString::to_string).unwrap_or_default();
         let reasons = survey.obstacles(&self.replace).into_iter().chain(survey.rival(configuration));
         refuse(reasons.chain(of_address.lines().map(str::to_owned)).collect())?;
@@ -192,6 +198,7 @@ impl Add {
             prefix: self.address()?.1.or(prefix?),
             is_symmetric: change::client_link::can_follow(configuration),
         });
+        let changes = if has_address { take_over(configuration, name, changes) } else { changes };
         let mut after = configuration.clone();
         apply(&mut after, &changes)?;
         let mut trial = commands::trial::of_cluster(watch.session.client()?, configuration.document.clone())?;

@@ -1,6 +1,7 @@
 //! `systole database`: a replicated PostgreSQL (`docs/guides/postgresql.md`). The agent's package does the work on each host.
 
 mod add;
+mod address;
 mod hosts;
 mod progress;
 mod rebuild;

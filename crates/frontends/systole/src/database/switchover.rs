@@ -2,12 +2,31 @@
 
 use change::Configuration;
 use change::moves::{Way, Wish};
-use commands::{Problem, Session, copies};
+use commands::{Problem, Session, copies, plain};
+use view::health::database::Database;
 
 use super::{check_member, find, refusal, state, unchanged};
 
 /// Longer than the timeouts of a demotion and a promotion.
 const TIMEOUT: u32 = 700;
+
+/// Names what does not move with the primary.
+fn warn(database: &Database, primary: &str) {
+    let slots = database.primary_slots().join(", ");
+    if !slots.is_empty() {
+        eprintln!(
+            "Warning: these replication slots do not move, and will keep WAL on {primary}: {}. Create them on the new primary, and drop them on {primary}.",
+            plain(&slots)
+        );
+    }
+    if let Some(archiver) = database.primary().and_then(|it| it.report.as_ref()?.archiver.as_ref()) {
+        eprintln!(
+            "Warning: on {primary}, {}. Until the archive works, it lacks the newer WAL. With archive_library, the switchover waits for it, \
+             for up to five minutes without a primary.",
+            plain(&archiver.text())
+        );
+    }
+}
 
 /// Without a node, the scheduler chooses among the standbys.
 pub fn switch_over(session: &mut Session, id: &str, target: Option<&str>) -> Result<(), Problem> {
@@ -31,6 +50,7 @@ pub fn switch_over(session: &mut Session, id: &str, target: Option<&str>) -> Res
     }
     let (way, node) = target.map_or((Way::Ban, primary.clone()), |node| (Way::Prefer, node.to_owned()));
     let wish = Wish { way, resource: super::clone_of(&now, &database), node, promoted: true, until: None };
+    warn(before, &primary);
     eprintln!("Switching {id} over...");
     watch.session.edit("systole", |it: &mut Configuration| Ok::<_, Problem>(wish.write_temporary(it)))?;
     if copies::are_used() {

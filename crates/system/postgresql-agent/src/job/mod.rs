@@ -139,6 +139,7 @@ impl Local {
                 .connect(&instance.name, Access::Plain, seconds(10))
                 .and_then(|mut it| Ok((it.status()?, it)))?,
         };
+        instance.volatile.set(Volatile::Answered, "")?;
         Ok((self.0.insert(server), status))
     }
 }
@@ -148,6 +149,7 @@ pub fn run() -> io::Result<()> {
         serde_json::from_str(&std::env::var(VARIABLE).map_err(io::Error::other)?)?;
     let instance = Instance::open(database, Some(name))?;
     let _retention = retention::Retention::start(&instance);
+    crate::conflicts::watch(&instance);
     let (mut local, mut standby, mut primary) =
         (Local(None), standby::Standby::default(), primary::Primary::default());
     let (mut changing_since, mut last_error) = (Instant::now(), String::new());

@@ -35,6 +35,7 @@ pub struct Primary {
     short_since: Option<Instant>,
     backlog: Backlog,
     volumes: super::volumes::Watch,
+    consumers: crate::consumers::Consumers,
     risks_examined: Option<Instant>,
     stuck_archiver: Option<StuckArchiver>,
     subscriptions: Subscriptions,
@@ -185,6 +186,7 @@ impl Primary {
             let has_mark = status.marks.has(Mark::Backlog);
             self.backlog.pass(instance, own, &Situation { timeline, has_mark, is_writable, archiver })?;
         }
+        self.consumers.on_primary(instance, own, status)?;
         self.subscriptions = Subscriptions::of(subscriptions::unsafe_ones(&mut own.session)?);
         Ok(())
     }
@@ -194,6 +196,7 @@ impl Primary {
             commits: Some(commits),
             stands_alone: status.marks.has(Mark::Alone),
             archiver: self.stuck_archiver.clone(),
+            consumers: self.consumers.notices.clone(),
             subscriptions: self.subscriptions.clone(),
             ..Report::new(State::Primary)
         }

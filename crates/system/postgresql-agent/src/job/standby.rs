@@ -37,6 +37,7 @@ pub struct Standby {
     upstream: Option<Upstream>,
     repairs: Repairs,
     volumes: volumes::Watch,
+    consumers: crate::consumers::Consumers,
     /// Its position, and since when it has had it without streaming.
     stall: Option<(u64, Instant)>,
     /// Starts in a row after which the server has not answered, and the time of the last.
@@ -150,6 +151,7 @@ impl Standby {
             let timeline = upstream.answer.history.timeline;
             own.drop_marks(&status.marks.matching(|it| it.is_outdated(timeline) || it == Mark::Backlog))?;
             let streaming = Report { archiver: self.stuck_archiver.clone(), ..report(State::Streaming) };
+            let streaming = Report { consumers: self.consumers.notices.clone(), ..streaming };
             let (report, score) = standby_score(instance, streaming.with_lag(lag));
             instance.publish(&report, score.filter(|_| status.members.is_some()));
             if !seen.status.marks.has(Mark::Backlog) {
@@ -161,6 +163,7 @@ impl Standby {
                 self.stuck_archiver =
                     Archiver::read(instance, &mut own.session, false)?.and_then(|it| it.stuck);
                 archive::note_failure(instance, &mut upstream.server.session, timeline)?;
+                self.consumers.on_standby(instance, own, &mut upstream.server, &seen.status)?;
             }
             let awaits_mark =
                 status.members.is_none() || instance.database.members.len() == 2 && !stands_alone;

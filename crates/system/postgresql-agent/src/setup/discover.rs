@@ -185,6 +185,7 @@ fn find_faults(session: &mut Session, origin: &mut Origin) -> io::Result<()> {
             found.extend(session.column(query)?.first().map(|it| text.replace("{}", it)));
         }
     }
+    origin.warnings.extend(crate::consumers::warnings(session)?);
     origin.warnings.extend(subscriptions::unsafe_ones(session)?.iter().map(|it| {
         format!("a failover can lose rows of the subscription {}. To prevent that, {}", it.name, it.remedy())
     }));

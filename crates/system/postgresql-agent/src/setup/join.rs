@@ -121,6 +121,7 @@ pub fn join(instance: &Instance, replaces: Replaces, bundle: &Bundle) -> io::Res
     }
     unit::take_over(layout)?;
     found.iter().chain([&layout.datadir]).try_for_each(|it| server::stop(it, seconds(120)))?;
+    crate::stray::remember(instance);
     joining.begin(instance)?;
     let mut said = set_aside(instance, is_member, &bundle.files, &joining)?;
     said.extend(

@@ -57,7 +57,7 @@ fn stop(instance: &Instance) -> io::Result<()> {
 fn forget(instance: &Instance) -> io::Result<()> {
     if instance.membership().is_some() {
         instance.durable.clear(Durable::Member)?;
-        [Durable::Password, Durable::Original, Durable::Archived, Durable::Retention]
+        [Durable::Password, Durable::Original, Durable::Archived, Durable::Retention, Durable::SeenTimeline]
             .into_iter()
             .try_for_each(|it| instance.durable.clear(it))?;
         notes::remove(&instance.settings_file())?;
@@ -78,11 +78,12 @@ pub fn retire(instance: &Instance) -> io::Result<Vec<String>> {
         .map(|it| format!(", and {} keeps its unit from starting", unit::guard_file(it).display()));
     let volumes = storage::volumes_of(&layout.datadir).unwrap_or_default();
     let places = [layout.root()].into_iter().chain(volumes).map(|it| it.path.display().to_string());
-    Ok(vec![format!(
+    let retired = format!(
         "its copy is retired. The data stays in {}{}",
         Vec::from_iter(places).join(", "),
         guard.unwrap_or_default()
-    )])
+    );
+    Ok([retired].into_iter().chain(crate::leftover::dissolve(instance)?).collect())
 }
 
 pub fn release(instance: &Instance, keeps_access: bool) -> io::Result<Vec<String>> {
@@ -107,6 +108,7 @@ pub fn release(instance: &Instance, keeps_access: bool) -> io::Result<Vec<String
                 &[("primary_conninfo", None), (SYNCHRONOUS, None), ("listen_addresses", Some("*"))],
             )?;
         }
+        said.extend(crate::leftover::dissolve(instance)?);
         forget(instance)?;
         // unless it has an old copy or a log
         let _ = fs::remove_dir(&instance.durable.directory);
@@ -133,7 +135,7 @@ fn promote(instance: &Instance) -> io::Result<Vec<String>> {
     instance.volatile.clear(Volatile::Role)?;
     instance.write_settings(None)?;
     let own = instance.stored_timeline()?;
-    let timeline = own.max(instance.stored_marks()?.promise()) + 1;
+    let timeline = own.max(instance.stored_marks()?.promise()).max(crate::stray::seen(instance)) + 1;
     let archives =
         instance.configured("archive_mode")? != "off" && instance.configured("archive_library")?.is_empty();
     // a server that has not yet chosen its timeline would take that of an empty history file

@@ -1,0 +1,39 @@
+//! The address that `systole database remove` has left on the kept node. A later `add` takes it over.
+
+use std::net::IpAddr;
+
+use change::services::{address_parameter, ids};
+use change::{Change, Configuration};
+
+/// Whether the address resource of the database `name` is there already, by itself, and has this address and prefix.
+pub fn is_left(configuration: &Configuration, name: &str, address: IpAddr, prefix: Option<u8>) -> bool {
+    let Some(resource) = configuration.resource(&ids::address(name, 1)) else { return false };
+    let parameter = |name| configuration.parameter(resource, name);
+    let value = address_parameter(&configuration.agent(resource).kind).and_then(parameter);
+    configuration.container(resource).is_none()
+        && value.and_then(|it| it.parse().ok()) == Some(address)
+        && prefix.is_none_or(|prefix| parameter("cidr_netmask") == Some(prefix.to_string()))
+}
+
+/// The changes of a new database, for an address that keeps its definition and is no longer bound to its node.
+pub fn take_over(configuration: &Configuration, name: &str, mut changes: Vec<Change>) -> Vec<Change> {
+    let id = ids::address(name, 1);
+    let has_rule = change::client_link::watched(configuration).iter().any(|it| it.resource == id);
+    changes.retain(|change| match change {
+        Change::AddPrimitive(primitive) => primitive.id != id,
+        Change::AddNetworkRule { .. } => !has_rule,
+        _ => true,
+    });
+    let all = configuration.section("constraints").map(|it| configuration.children(it)).unwrap_or_default();
+    let binds = |it: &xml::NodeId| {
+        configuration.attribute(*it, "rsc") == id
+            && configuration.attribute(*it, "resource-discovery") == "exclusive"
+    };
+    let ids = Vec::from_iter(all.into_iter().filter(binds).map(|it| configuration.id(it).to_owned()));
+    let unbind = (!ids.is_empty()).then_some(Change::DeleteConstraints { ids });
+    unbind
+        .into_iter()
+        .chain(changes)
+        .chain([Change::SetEnabled { resources: vec![id], enabled: true }])
+        .collect()
+}
