@@ -12,4 +12,5 @@ cp -a %{tree}/usr %{buildroot}
 /usr/sbin/systole-postgresql
 %dir /usr/lib/ocf/resource.d/systole
 /usr/lib/ocf/resource.d/systole/postgresql
+/usr/lib/systemd/system/postgresql.service.d
 /usr/share/doc/systole-postgresql

@@ -167,3 +167,29 @@ is_archived() {
 
 # subscribe NAME SYNCHRONOUS_COMMIT: a subscription that does not connect to its publisher.
 subscribe() { own_sql "CREATE SUBSCRIPTION $1 CONNECTION 'dbname=none' PUBLICATION p WITH (connect = false, synchronous_commit = $2)"; }
+
+config_dir() { echo /etc/postgresql/*/main; }
+
+# db_says TEXT...: 'systole database status' has all these texts.
+db_says() {
+    local status text
+    status=$(systole database status)
+    for text; do grep -qF -- "$text" <<<"$status" || { echo "$status"; return 1; }; done
+    echo "$status"
+}
+
+# has_setting NAME VALUE: on this host's server.
+has_setting() { test "$(sql postgresql "SHOW $1" "$HOSTNAME")" = "$2"; }
+
+# Replaces pg_hba.conf, as configuration management does, with a template that knows only the application.
+deploy_template() {
+    printf '%s\n' "local all all ${1:-peer}" 'host all app samenet scram-sha-256' | install -m 644 /dev/stdin "$(config_dir)/pg_hba.conf"
+}
+has_own_rules() { head -2 "$(config_dir)/pg_hba.conf" | grep -x 'local postgres systole scram-sha-256'; }
+
+# logs_in PASSWORD_FILE NODE
+logs_in() { PGPASSFILE=$1 "$(bindir)/psql" -XAtw -h "$(address "$2")" -U systole -c 'SELECT 1' postgres; }
+password_file() { echo "$(datadir).systole/pgpass"; }
+
+# signal_job STOP|CONT: a stopped job repairs and checks nothing.
+signal_job() { kill "-$1" "$(od -An -tu4 /run/systole-postgresql/*.job | xargs)"; }

@@ -57,6 +57,12 @@ kinds! {
     CorosyncDirectory = "corosync-directory",
     /// The daemon keeps restarting.
     Daemon = "daemon",
+    /// A replicated database may acknowledge commits that only its primary has.
+    DatabaseCommits = "database-commits",
+    /// A member of a replicated database may be unable to vote or to start, because of its files or a refused login.
+    DatabaseMember = "database-member",
+    /// The members of a replicated database have different settings from `ALTER SYSTEM`.
+    DatabaseSettings = "database-settings",
     /// The system bus does not answer, but systemd does.
     Dbus = "dbus",
     /// A device or the source of a mount is missing.

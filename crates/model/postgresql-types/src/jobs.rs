@@ -42,6 +42,23 @@ pub enum Job {
     Retire { database: Database },
     /// Become a plain server again. `keeps_access`: absent members can still see that it is a primary.
     Release { database: Database, keeps_access: bool },
+    /// Do a step towards a new password of the role.
+    Rotate { database: Database, step: Rotation },
+    /// On the primary: have the standbys mirror its `ALTER SYSTEM`, or not.
+    Mirror { database: Database, is_on: bool },
+}
+
+/// In their order. Each can be repeated.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Rotation {
+    /// On the primary.
+    Draw,
+    /// On the standbys. The bundle is filled in on the way, from the host `source`.
+    Store { source: String, bundle: Option<Bundle> },
+    /// On the primary: change the role.
+    Apply,
+    /// On the standbys.
+    Finish,
 }
 
 /// Which data a new member may set aside.
@@ -111,6 +128,9 @@ pub struct Route {
 pub struct Bundle {
     pub system_id: String,
     pub password_file: String,
+    /// During a rotation.
+    #[serde(default)]
+    pub next_password_file: Option<String>,
     pub files: Vec<ConfigFile>,
     #[serde(default)]
     pub volumes: Vec<Root>,
@@ -153,6 +173,8 @@ impl fmt::Display for Job {
             Job::Join { .. } => "set PostgreSQL's data aside for a new copy",
             Job::Retire { .. } => "retire the copy of PostgreSQL",
             Job::Release { .. } => "make PostgreSQL a plain server",
+            Job::Rotate { .. } => "change PostgreSQL's replication password",
+            Job::Mirror { .. } => "change whether PostgreSQL's standbys mirror ALTER SYSTEM",
         })
     }
 }

@@ -3,6 +3,7 @@
 #![warn(clippy::iter_over_hash_type)]
 
 mod database;
+mod flaws;
 pub mod jobs;
 mod notices;
 mod report;
@@ -10,6 +11,7 @@ mod risks;
 mod storage;
 
 pub use database::{Database, Layout, Member};
+pub use flaws::{Flaw, FlawKind};
 pub use notices::{Notice, Notices};
 pub use report::{Commits, Problem, Report, State};
 pub use risks::{StuckArchiver, Subscription, Subscriptions};

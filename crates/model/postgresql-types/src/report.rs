@@ -10,7 +10,7 @@
 
 use std::fmt;
 
-use crate::{StorageRisk, StuckArchiver, Subscriptions};
+use crate::{Flaw, StorageRisk, StuckArchiver, Subscriptions};
 
 /// The longest text of a problem, in characters.
 const MAX_TEXT: usize = 400;
@@ -35,6 +35,7 @@ macro_rules! named {
         }
     };
 }
+pub(crate) use named;
 
 named! {
     State {
@@ -59,6 +60,8 @@ named! {
         Replicated = "replicated",
         OneCopy = "one-copy",
         Blocked = "blocked",
+        /// Replicated, except for some or all. The agent reports the reasons, and the status derives this from them.
+        Unsafe = "unsafe",
     }
 }
 
@@ -106,6 +109,7 @@ pub struct Report {
     pub consumers: crate::Notices,
     /// Only the primary reports them.
     pub subscriptions: Subscriptions,
+    pub flaws: Vec<Flaw>,
     pub problem: Option<(Problem, String)>,
 }
 
@@ -143,9 +147,10 @@ impl Problem {
             ),
             Problem::MissingDirectory => format!("do that on {node}, and the agent continues"),
             Problem::LowSpace => format!("free space on {node}"),
-            Problem::LockedOut => {
-                format!("restore the role 'systole', and its lines in pg_hba.conf on {node}")
-            }
+            Problem::LockedOut => format!(
+                "the agent restores its role and its lines in pg_hba.conf. If this lasts, 'systole database rotate-password' gives all \
+                 members one password again; a standby that is still locked out then needs 'systole database rebuild {node}'"
+            ),
             Problem::RepairStopped => format!("fix that; then {rebuild}"),
             Problem::ArchiveGap => {
                 "unless the archive has that WAL intact, take a new base backup".to_owned()
@@ -168,6 +173,7 @@ impl Report {
             archiver: None,
             consumers: crate::Notices::default(),
             subscriptions: Subscriptions::default(),
+            flaws: Vec::new(),
             problem: None,
         }
     }
@@ -200,6 +206,7 @@ impl Report {
                 ("archiver", value) => report.archiver = StuckArchiver::parse(value),
                 ("consumers", value) => report.consumers = crate::Notices::parse(value),
                 ("subscriptions", value) => report.subscriptions = Subscriptions::parse(value),
+                ("flaw", value) => report.flaws.extend(Flaw::parse(value)),
                 ("problem", name) => {
                     report = report.with_problem(Problem::parse(name).unwrap_or(Problem::RepairFailed), text)
                 }
@@ -223,6 +230,7 @@ impl fmt::Display for Report {
             self.archiver.as_ref().map(|it| format!("archiver={}", it.word())),
             self.consumers.word().map(|it| format!("consumers={it}")),
             self.subscriptions.word().map(|it| format!("subscriptions={it}")),
+            self.flaws.iter().map(|it| format!("flaw={}", it.word())).reduce(|all, it| format!("{all} {it}")),
             self.problem.as_ref().map(|(problem, text)| format!("problem={}: {text}", problem.name())),
         ];
         f.write_str(&Vec::from_iter(words.into_iter().flatten()).join(" "))

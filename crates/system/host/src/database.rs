@@ -3,14 +3,14 @@
 use std::io::{self, Write};
 use std::process::{Command, Stdio};
 
-use postgresql_types::jobs::{Job, Order, Outcome, Reply};
+use postgresql_types::jobs::{Job, Order, Outcome, Reply, Rotation};
 use postgresql_types::{Member, PACKAGE};
 
 use crate::Places;
 use crate::fleet::{Fleet, Trouble};
 use crate::wire::{Answer, Request};
 
-const PROGRAM: &str = "/usr/sbin/systole-postgresql";
+pub(crate) const PROGRAM: &str = "/usr/sbin/systole-postgresql";
 
 /// On this host.
 pub(crate) fn perform(job: &Job) -> io::Result<Outcome> {
@@ -48,7 +48,7 @@ pub fn ask(places: &Places, order: &Order) -> io::Result<Vec<Reply>> {
         let outcome = complete(fleet, order, node).and_then(|job| send(fleet, node, job));
         let is_offline = outcome.as_ref().is_err_and(|it| it.is_offline() || it.is_stranger());
         let explain = |trouble| match trouble {
-            Trouble::Broken(_) => format!("{trouble}; this needs release 0.6.0 there"),
+            Trouble::Broken(_) => format!("{trouble}; this may need a newer release of Systole there"),
             Trouble::Unknown => {
                 format!("the host service does not know it: run 'pcs host auth {node}' first")
             }
@@ -81,7 +81,8 @@ fn complete(fleet: &Fleet, order: &Order, node: &str) -> Result<Job, Trouble> {
             *hosts = order.nodes.iter().filter(|it| *it != node).filter_map(member).collect();
             *is_first = first == node;
         }
-        Job::Join { database, source, bundle, .. } => {
+        Job::Join { database, source, bundle, .. }
+        | Job::Rotate { database, step: Rotation::Store { source, bundle } } => {
             if let Outcome::Bundle(exported) =
                 send(fleet, source, Job::Export { database: database.clone() })?
             {

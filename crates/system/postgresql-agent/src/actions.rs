@@ -199,6 +199,7 @@ fn shut_down(instance: &Instance, timeout: Duration) -> io::Result<()> {
     job::end(instance)?;
     let (began, is_hung) = (std::time::Instant::now(), instance.volatile.has(Volatile::Hung));
     if instance.role() == Some(Role::Primary) && !is_hung {
+        crate::role::restore_if_refused(instance);
         checkpoint(instance, timeout / 3);
     }
     server::shut_down(

@@ -38,6 +38,7 @@ impl Instance {
     /// Without a score, this member is not promoted. A cluster manager that is restarting gets both at the next call.
     pub fn publish(&self, report: &Report, score: Option<i32>) {
         let [(note, name), _] = self.attributes();
+        let score = self.score_with_flaws(report, score);
         let score = score.map_or_else(|| "-INFINITY".to_owned(), |it| it.to_string());
         thread::scope(|scope| {
             scope.spawn(|| self.write_attribute(note, &name, &score));
@@ -47,6 +48,7 @@ impl Instance {
 
     /// Leaves the score as it is.
     pub fn publish_report(&self, report: &Report) {
+        let report = &self.with_flaws(report);
         let ([_, (note, name)], text) = (self.attributes(), report.to_string());
         if report.problem.is_some() && self.volatile.get(note).as_ref() != Some(&text) {
             self.log(&text);

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::notes::{Durable, Notes, Volatile, named};
 use crate::process::{self, User};
 
-const RUNTIME: &str = "/run/systole-postgresql";
+pub const RUNTIME: &str = "/run/systole-postgresql";
 
 #[derive(Clone)]
 pub struct Instance {

@@ -9,19 +9,26 @@ mod archive;
 mod archiver;
 mod busy;
 mod cluster;
+mod config_test;
 mod conflicts;
 mod consumers;
 mod data;
+mod flaws;
+mod hba;
 mod histories;
 mod instance;
 mod job;
 mod leftover;
+mod mirror;
 mod monitor;
 mod notes;
+mod password;
 mod process;
 mod promote;
 mod psql;
 mod query;
+mod reload;
+mod role;
 mod server;
 mod settings;
 mod setup;
@@ -34,9 +41,14 @@ mod vote;
 
 use std::process::ExitCode;
 
-const USAGE: &str = "Usage: systole-postgresql retire DATADIR
+const USAGE: &str = "Usage: systole-postgresql reload [DATADIR]
+       systole-postgresql hba [DATADIR]
+       systole-postgresql retire DATADIR
 
-Ends the membership of the copy in DATADIR, so that it is never started or promoted again. Its data stays.
+reload  Reloads this host's members of replicated databases, and fails if a configuration file has an error.
+hba     Prints the lines with which their pg_hba.conf must begin.
+retire  Ends the membership of the copy in DATADIR, so that it is never started or promoted again. Its data stays.
+
 Otherwise this program is the OCF agent ocf:systole:postgresql, which 'systole database add' sets up.";
 
 fn main() -> ExitCode {
@@ -48,6 +60,9 @@ fn main() -> ExitCode {
         ["--version"] => Ok(format!("systole-postgresql {}", env!("CARGO_PKG_VERSION"))),
         ["job"] => job::run().map(|()| String::new()),
         ["host"] => setup::serve(),
+        [command @ ("reload" | "hba")] => reload::for_all(command),
+        ["reload", datadir] => reload::reload(datadir.as_ref()),
+        ["hba", datadir] => reload::print_hba(datadir.as_ref()),
         ["retire", datadir] => setup::retire_by_hand(datadir.as_ref()),
         [action] if action != "retire" => {
             let code = actions::run(action);
@@ -61,6 +76,7 @@ fn main() -> ExitCode {
     };
     psql::end_all();
     match outcome {
+        Ok(text) if text.is_empty() => {}
         Ok(text) => println!("{text}"),
         Err(error) => {
             eprintln!("{error}");

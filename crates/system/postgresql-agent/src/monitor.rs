@@ -111,6 +111,8 @@ fn examine(instance: &Instance, timeout: Duration) -> io::Result<u8> {
         }
         Err(_) if is_with_job() => Ok(SUCCESS),
         Err(error) if is_locked_out(&error) && instance.data("standby.signal").exists() => {
+            // otherwise the job notices it at its next check
+            let _ = instance.volatile.set(Volatile::Refused, "");
             Ok(if is_primary { PROMOTED } else { SUCCESS })
         }
         Err(error) => Err(error),

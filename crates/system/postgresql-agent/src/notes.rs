@@ -14,6 +14,14 @@ pub enum Durable {
     /// The database and the member to which the data belongs.
     Member,
     Password,
+    /// During a rotation, and for a while after it.
+    NextPassword,
+    PreviousPassword,
+    /// The agent's lines of `pg_hba.conf`.
+    Rules,
+    /// The settings of `ALTER SYSTEM` on which this member last agreed with a primary, and those with which it would start.
+    Mirrored,
+    Startable,
     /// The packaged unit still runs the server.
     Original,
     /// The agent has removed `standby.signal` for a moment.
@@ -50,6 +58,18 @@ pub enum Volatile {
     Clients,
     /// Each monitor writes it. The job ends when they stop.
     Monitored,
+    /// The monitor's login was refused, so the job's checks are due.
+    Refused,
+    /// Why the server refuses their login.
+    LockedOut,
+    /// What the checks of this member, of the logins to the others, and of the mirrored settings have found.
+    OwnFlaws,
+    LoginFlaws,
+    MirrorFlaws,
+    /// The mirrored settings with which this member does not work.
+    Rejected,
+    /// Somebody has let commits through without a standby.
+    Released,
     /// The attributes as they were last published.
     Score,
     Report,
@@ -78,6 +98,11 @@ impl Note for Durable {
         match self {
             Durable::Member => "member.json",
             Durable::Password => "pgpass",
+            Durable::NextPassword => "pgpass.next",
+            Durable::PreviousPassword => "pgpass.previous",
+            Durable::Rules => "hba-rules",
+            Durable::Mirrored => "mirrored.conf",
+            Durable::Startable => "startable.conf",
             Durable::Original => "original",
             Durable::Signal => "signal",
             Durable::Broken => "broken",
@@ -103,6 +128,13 @@ impl Note for Volatile {
             Volatile::Busy => "busy",
             Volatile::Clients => "clients",
             Volatile::Monitored => "monitored",
+            Volatile::Refused => "refused",
+            Volatile::LockedOut => "locked-out",
+            Volatile::OwnFlaws => "own-flaws",
+            Volatile::LoginFlaws => "login-flaws",
+            Volatile::MirrorFlaws => "mirror-flaws",
+            Volatile::Rejected => "rejected.conf",
+            Volatile::Released => "released",
             Volatile::Score => "score",
             Volatile::Report => "report",
             Volatile::Synchronous => "synchronous",

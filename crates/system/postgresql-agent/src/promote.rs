@@ -4,7 +4,7 @@ use std::io;
 use std::time::{Duration, Instant};
 
 use postgresql_rule::{Mark, Position, Quorum, Refusal, Step, print_lsn};
-use postgresql_types::{Commits, PRIMARY_SCORE, Problem, REFUSED, Report, State};
+use postgresql_types::{Commits, Flaw, FlawKind, PRIMARY_SCORE, Problem, REFUSED, Report, State};
 
 use crate::actions::{ERROR, Failure};
 use crate::data::NO_SPACE;
@@ -46,6 +46,17 @@ pub fn explain(refusal: Refusal) -> Obstacle {
         Refusal::OtherMembers { recorded } => {
             (Problem::OtherMembers, format!("the members of the database are {}", recorded.join(",")))
         }
+    }
+}
+
+/// A promotion that takes longer than this says what it waits for.
+const QUIET: Duration = seconds(2);
+
+/// The job does not report during a promotion.
+pub fn tell_wait(instance: &Instance, began: Instant, what: &str) {
+    if began.elapsed() > QUIET && !what.is_empty() {
+        let flaws = vec![Flaw::new(FlawKind::Awaits, what)];
+        instance.publish_report(&Report { flaws, ..Report::new(State::Waiting) });
     }
 }
 
@@ -196,8 +207,9 @@ fn catch_up(
     deadline: Instant,
 ) -> Result<(), Obstacle> {
     own.attach(&instance.stream_from(from, &instance.name, false)).map_err(failed)?;
-    let mut last = (Position::default(), Instant::now());
+    let (mut last, began) = ((Position::default(), Instant::now()), Instant::now());
     let arrives = || {
+        tell_wait(instance, began, &format!("the WAL that only {from} has"));
         let position = own.answer()?.position();
         last = if position == last.0 { last } else { (position, Instant::now()) };
         Ok((position >= to || last.1.elapsed() > STALL).then_some(()))

@@ -11,7 +11,7 @@ use postgresql_types::Database;
 use crate::instance::Instance;
 use crate::notes::Durable;
 use crate::psql::{Session, conninfo, quoted};
-use crate::{server, slow_logins};
+use crate::{monitor, server, slow_logins};
 
 /// The database role of the agent, and of replication.
 pub const ROLE: &str = "systole";
@@ -35,6 +35,8 @@ pub enum Access {
     Plain,
     /// It can also ask for a standby's timeline.
     Replication,
+    /// Over TCP, as a standby does. It takes no SQL, and has none of the role's settings.
+    Physical,
 }
 
 /// A session with a member.
@@ -82,17 +84,27 @@ impl Instance {
 
     /// For the server of another member. TLS is used if that has it.
     pub fn conninfo(&self, member: &str, application: &str, more: &[(&str, &str)]) -> String {
+        self.remote_login(Durable::Password, member, application, more)
+    }
+
+    fn remote_login(
+        &self,
+        password: Durable,
+        member: &str,
+        application: &str,
+        more: &[(&str, &str)],
+    ) -> String {
         let tcp = [
             ("keepalives_idle", "2"),
             ("keepalives_interval", "2"),
             ("tcp_user_timeout", "10000"),
             ("gssencmode", "disable"),
         ];
-        self.login(self.address(member), application, &[&tcp, more].concat())
+        self.login(password, self.address(member), application, &[&tcp, more].concat())
     }
 
-    fn login(&self, host: &str, application: &str, more: &[(&str, &str)]) -> String {
-        let (port, file) = (self.layout().port.to_string(), self.durable.path(Durable::Password));
+    fn login(&self, password: Durable, host: &str, application: &str, more: &[(&str, &str)]) -> String {
+        let (port, file) = (self.layout().port.to_string(), self.durable.path(password));
         let file = file.to_string_lossy();
         let own = [
             ("host", host),
@@ -110,12 +122,27 @@ impl Instance {
         self.conninfo(source, member, &[kind, ("options", "-cwal_sender_timeout=10s")])
     }
 
+    /// Also with the other passwords of a rotation.
     pub fn connect(&self, member: &str, access: Access, timeout: Duration) -> io::Result<Server> {
+        self.connect_with(Durable::Password, member, access, timeout).or_else(|error| {
+            let others = [Durable::NextPassword, Durable::PreviousPassword].into_iter();
+            let mut others = others.filter(|it| monitor::is_locked_out(&error) && self.durable.has(*it));
+            others.find_map(|it| self.connect_with(it, member, access, timeout).ok()).ok_or(error)
+        })
+    }
+
+    pub fn connect_with(
+        &self,
+        password: Durable,
+        member: &str,
+        access: Access,
+        timeout: Duration,
+    ) -> io::Result<Server> {
         let open = |replication| {
             let more = [("dbname", "postgres"), ("replication", replication)];
-            let conninfo = match member == self.name {
-                true => self.login(&server::socket(self)?, "systole-agent", &more),
-                false => self.conninfo(member, "systole-agent", &more),
+            let conninfo = match member == self.name && access != Access::Physical {
+                true => self.login(password, &server::socket(self)?, "systole-agent", &more),
+                false => self.remote_login(password, member, "systole-agent", &more),
             };
             slow_logins::with_timeout(self.address(member), self.layout().port, timeout, |timeout| {
                 Session::open(&self.layout().bindir, &conninfo, timeout)
@@ -123,6 +150,7 @@ impl Instance {
         };
         let session = match access {
             Access::Replication => open("database"),
+            Access::Physical => open("true"),
             Access::Plain => open("false").or_else(|error| {
                 match error.to_string().contains("FATAL") || member == self.name {
                     true if error.kind() != io::ErrorKind::TimedOut => open("database"),

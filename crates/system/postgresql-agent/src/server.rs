@@ -173,6 +173,11 @@ fn stop_with(datadir: &Path, timeout: Duration, mut on_wait: impl FnMut(&[Proces
 
 /// Starts a detached standby, and returns when it has read its configuration. Its recovery may take long.
 pub fn launch(instance: &Instance) -> io::Result<()> {
+    instance.forget_flaws()?;
+    crate::mirror::start_or_fall_back(instance, || launch_once(instance))
+}
+
+fn launch_once(instance: &Instance) -> io::Result<()> {
     let datadir = &instance.layout().datadir;
     stop(datadir, Duration::ZERO)?;
     instance.storage().require_whole()?;

@@ -47,11 +47,13 @@ pub fn settle(server: &mut Server, timeout: Duration) -> io::Result<Answer> {
         server.attach("")?;
     }
     server.session.run("SELECT pg_wal_replay_resume()")?;
+    let began = Instant::now();
     let mut stable: Option<(u64, Instant)> = None;
     let look = || {
         let status = server.status()?;
         if !status.conninfo.is_empty() {
-            // its job has seen the old primary a moment ago
+            // Its job has seen the old primary a moment ago. Or its configuration has an error, which each reload logs.
+            thread::sleep((began.elapsed() / 2).min(seconds(3)));
             return server.attach("").map(|()| None);
         }
         let since = stable
@@ -82,9 +84,12 @@ fn ask(
     while !is_over.load(Ordering::Relaxed) {
         let is_listening = name != instance.name
             || server::postmaster(&instance.layout().datadir).is_some_and(|it| it.status == "ready");
-        if let Some(Ok(mut server)) =
-            is_listening.then(|| instance.connect(name, Access::Replication, seconds(5)))
-        {
+        let connected = is_listening.then(|| instance.connect(name, Access::Replication, seconds(5)));
+        // the server logs each refused login
+        if connected.as_ref().is_some_and(|it| it.as_ref().is_err_and(crate::monitor::is_locked_out)) {
+            thread::sleep(seconds(1));
+        }
+        if let Some(Ok(mut server)) = connected {
             if is_over.load(Ordering::Relaxed) {
                 return;
             }
@@ -144,6 +149,12 @@ pub fn hold(instance: &Instance, excluded: &[String], timeout: Duration) -> Resu
         if is_final || began.elapsed() > timeout {
             break outcome;
         }
+        let awaited =
+            members.iter().filter(|it| !voters.contains_key(*it)).map(|it| match connected.contains(it) {
+                true => format!("{it} to detach and replay its WAL"),
+                false => format!("{it} to answer"),
+            });
+        crate::promote::tell_wait(instance, began, &Vec::from_iter(awaited).join(", or for "));
     };
     is_over.store(true, Ordering::Relaxed);
     voters.retain(|_, it| it.1.is_ours);

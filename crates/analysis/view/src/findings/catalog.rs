@@ -120,6 +120,13 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     ),
     (74, &[Warning], "The user of a service on shared storage has different numbers on two hosts."),
     (75, &[Warning], "The removal of a replicated database has not finished."),
+    (
+        76,
+        &[Warning],
+        "A member of a replicated database has a configuration that does not load, or a login that fails.",
+    ),
+    (77, &[Warning], "A replicated database acknowledges commits that no standby may have."),
+    (78, &[Warning], "The members of a replicated database have different settings from ALTER SYSTEM."),
     (79, &[Warning], "The storage of a replicated database hinders the repair of a copy."),
     (
         80,

@@ -53,7 +53,7 @@ impl Member {
     }
 
     /// Of a running instance.
-    fn current(&self) -> Option<&Report> {
+    pub(super) fn current(&self) -> Option<&Report> {
         self.report.as_ref().filter(|_| self.role.is_some())
     }
 
@@ -177,7 +177,11 @@ impl Database {
         let said = self.primary()?.report.as_ref()?.commits?;
         // the primary notices a lost standby later than the cluster does
         let running = self.members.iter().filter(|it| it.role.is_some()).count();
-        Some(if said == Commits::Replicated && running < self.majority() { Commits::Blocked } else { said })
+        Some(match said {
+            Commits::Replicated if running < self.majority() => Commits::Blocked,
+            Commits::Replicated if self.has_unsafe_commits() => Commits::Unsafe,
+            said => said,
+        })
     }
 
     /// Whether this standby is as redundant as it can be.
@@ -196,6 +200,7 @@ impl Database {
         let is_fit = |it: &Member| it.votes() && (!is_pair || it.current().is_some_and(|it| it.stands_alone));
         let unfit = self.standbys().filter(|it| !is_fit(it) && !it.is_unknown());
         let unfit = Vec::from_iter(unfit.map(|it| match it.streams() {
+            true if !it.votes() => format!("{} refuses the agent's login", it.node),
             true => format!("{} is not yet confirmed to have all commits", it.node),
             false => format!("{} is {}", it.node, it.describe()),
         }));
@@ -210,7 +215,7 @@ impl Database {
         }
     }
 
-    fn cause(&self, node: &str, trouble: DatabaseTrouble, text: String, fix: &str) -> Cause {
+    pub(super) fn cause(&self, node: &str, trouble: DatabaseTrouble, text: String, fix: &str) -> Cause {
         Cause::Database {
             resource: self.id.clone(),
             node: node.to_owned(),
@@ -244,6 +249,9 @@ impl Database {
             (None, Some(_)) if member.state() == Stage::Waiting.name() => {
                 format!("if this lasts, {CHECK_NETWORK}")
             }
+            (None, Some(_)) if self.primary().is_none() && member.state() == Stage::Unusable.name() => {
+                "it can only be copied from a primary: bring back a member that has the data".to_owned()
+            }
             (None, Some(_)) => {
                 "wait: the agent repairs it, and 'systole database status' shows the progress".to_owned()
             }
@@ -266,6 +274,10 @@ impl Database {
             }
             Problem::Behind | Problem::OtherMembers | Problem::OtherPrimary => {
                 (DatabaseTrouble::Fault, format!("the promotion of {id} on {node} waits: {text}"))
+            }
+            Problem::LockedOut if self.primary().is_none() => {
+                let text = format!("{id} on {node}: {text}");
+                return Some(self.cause(node, DatabaseTrouble::Fault, text, super::database_flaws::LET_IN));
             }
             _ => (DatabaseTrouble::Fault, format!("{id} on {node}: {text}")),
         };
@@ -427,6 +439,7 @@ pub(super) fn note(run: &Run<'_>, services: &mut [Service]) {
         }
         service.obstacles.retain(|it| !reported.contains(it));
         service.obstacles.extend(reported.into_iter().chain(database.outnumbered().map(here)));
+        service.obstacles.extend(database.awaited().into_iter().map(here));
     }
     if blocked.is_empty() {
         return;

@@ -31,6 +31,8 @@ pub enum OnReadiness {
     /// A check was skipped or cut short, so the failover is unknown. Hosts report such a finding with the lowest impact, because
     /// any other would block a drain in releases that do not know its kind.
     Incomplete,
+    /// The impact decides, on whichever node it is: a failover involves all members of a replicated database.
+    AnyMember,
     /// A finding about a host, which counts against every service there.
     AllServices,
     /// A finding about a host, which counts against the systemd units there.
@@ -152,6 +154,24 @@ fn row(kind: IssueKind) -> Effects {
         },
         Kind::UserIds => finding(74, "its files on the shared storage would belong to someone else there"),
         Kind::UnitTimeout => finding(33, "a slow start fails, and a slow stop gets the node fenced"),
+
+        // what the agent of a replicated database has found
+        Kind::DatabaseMember => Effects {
+            readiness: OnReadiness::AnyMember,
+            roll: OnRoll::Stops,
+            ..finding(76, "a failover may wait for that member, or it may not start again")
+        },
+        // a switchover loses nothing
+        Kind::DatabaseCommits => Effects {
+            readiness: OnReadiness::AnyMember,
+            drain: OnDrain::Warns,
+            ..finding(77, "only the primary may have them")
+        },
+        Kind::DatabaseSettings => Effects {
+            readiness: OnReadiness::AnyMember,
+            drain: OnDrain::Warns,
+            ..finding(78, "a failover changes these settings")
+        },
 
         // what has happened to a resource
         Kind::FailCount | Kind::RestartLoop | Kind::TooManyCopies => USUAL,

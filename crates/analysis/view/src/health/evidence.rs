@@ -6,6 +6,7 @@ use api::{HostIssue, Impact, IssueKind};
 use scheduler::model::{Id, NodeId};
 use scheduler::state::find_node;
 
+use super::effects::{Effects, OnReadiness};
 use super::hazards::Hazards;
 use super::hosts::{Table, has_failures};
 use super::service::Service;
@@ -111,8 +112,14 @@ impl Evidence {
         // without the active node's report, the others' files have nothing to be compared with
         let of_lost = by_node.get(lost).filter(|_| is_member).into_iter().flatten();
         found.extend(of_lost.filter(|it| matches!(it.cause, Cause::Unchecked { .. })).cloned());
+        let is_general = |it: &Obstacle| {
+            it.cause.issue().is_some_and(|it| Effects::of(it).readiness == OnReadiness::AnyMember)
+        };
+        found.extend(by_node.values().flatten().filter(|it| is_general(it)).cloned());
         let fails = |node: &String| {
-            by_node.get(node).is_some_and(|all| all.iter().any(|it| !it.cause.is_uncertain()))
+            by_node
+                .get(node)
+                .is_some_and(|all| all.iter().any(|it| !it.cause.is_uncertain() && !is_general(it)))
         };
         let has_alternative =
             table.services[index].nodes.keys().any(|it| it != lost && is_in_service(run, it) && !fails(it));

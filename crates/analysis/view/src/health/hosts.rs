@@ -232,6 +232,7 @@ impl Table {
                 let mut all = hosts.iter().filter_map(|node| report(*node).ok());
                 all.all(|it| it.issues.iter().any(|it| it.kind == issue.kind && it.subject == issue.subject))
             };
+            let database = super::database::Database::of_instances(run, &subject.instances);
             let cell = |node: NodeId| {
                 let own = report(node);
                 let mut issues = own.as_ref().map_or_else(|it| vec![it.clone()], |it| it.issues.clone());
@@ -245,6 +246,7 @@ impl Table {
                     &subject.id,
                     serving.contains(&node),
                 ));
+                issues.extend(database.iter().flat_map(|it| it.issues(&model.nodes[node].name)));
                 // a unit can join the group only if every host offers it; on another, its start condition may be false
                 issues.retain(|it| !it.is(IssueKind::PulledIn) || is_reported_by_all(it));
                 let mut notes = Vec::new();

@@ -8,6 +8,7 @@ pub(crate) mod client_links;
 mod consumers;
 pub mod copies;
 pub mod database;
+mod database_flaws;
 mod differences;
 pub mod effects;
 mod evidence;

@@ -23,7 +23,7 @@ pub(super) fn against<'t>(
         OnReadiness::Units => {
             matches!(agent_name(model, resource).split_once(':'), Some(("systemd" | "service", _)))
         }
-        OnReadiness::ByImpact | OnReadiness::Note | OnReadiness::Incomplete => false,
+        OnReadiness::AnyMember | OnReadiness::ByImpact | OnReadiness::Note | OnReadiness::Incomplete => false,
     })
 }
 

@@ -294,6 +294,8 @@ impl Tree {
     pub fn postgresql(&self) -> Result<(), String> {
         self.copy(&self.binary.path.with_file_name(AGENT), &format!("{SBIN}/{AGENT}"), 0o755)?;
         self.link(&format!("../../../../sbin/{AGENT}"), "usr/lib/ocf/resource.d/systole/postgresql")?;
+        let reload = self.read("packaging/postgresql-reload.conf")?;
+        self.write("usr/lib/systemd/system/postgresql.service.d/systole-postgresql.conf", &reload, 0o644)?;
         self.notices(&format!("usr/share/doc/{AGENT}"))
     }
 

@@ -48,7 +48,7 @@ pub const METRICS: &[(&str, &[&str], &str)] = &[
     (
         "database_commits",
         &["service", "state"],
-        "1 for what happens to a commit on the primary: replicated, one-copy or blocked.",
+        "1 for what happens to a commit on the primary: replicated, one-copy, blocked, or unsafe if some may lack a second copy.",
     ),
     ("host_checked_seconds", &["node"], "Unix time of a host's last checks."),
     ("risks", &[], "Number of risks, as in systole status: mostly what the host checks have found."),

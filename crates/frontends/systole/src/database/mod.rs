@@ -3,6 +3,8 @@
 mod add;
 mod address;
 mod hosts;
+mod mirror;
+mod password;
 mod progress;
 mod rebuild;
 mod remove;
@@ -32,6 +34,10 @@ pub enum Command {
     Status(Format),
     /// Set a standby's data aside, and copy the primary's
     Rebuild(rebuild::Rebuild),
+    /// Give the agent's role a new password on all members
+    RotatePassword(password::RotatePassword),
+    /// Have the standbys mirror the primary's ALTER SYSTEM
+    MirrorSettings(mirror::MirrorSettings),
     /// Make one copy a plain server again, and retire the others
     Remove(remove::Remove),
 }
@@ -47,6 +53,8 @@ pub fn run(command: &Command) -> ExitCode {
         Command::Add(arguments) => finish("database add", arguments.run()),
         Command::Status(format) => finish("database status", status::show(format)),
         Command::Rebuild(arguments) => finish("database rebuild", arguments.run()),
+        Command::RotatePassword(arguments) => finish("database rotate-password", arguments.run()),
+        Command::MirrorSettings(arguments) => finish("database mirror-settings", arguments.run()),
         Command::Remove(arguments) => finish("database remove", arguments.run()),
     }
 }
@@ -98,6 +106,15 @@ fn service<'s>(now: &'s Snapshot, database: &Database) -> Option<&'s view::healt
 
 fn clone_of(now: &Snapshot, database: &Database) -> String {
     service(now, database).map_or(&database.resource, |it| &it.top).clone()
+}
+
+/// The node of the primary, for a command that needs one.
+fn primary(now: &Snapshot, database: &Database) -> Result<String, Problem> {
+    let id = &database.resource;
+    let found = state(now, database)?.primary().map(|it| it.node.clone());
+    found.ok_or_else(|| {
+        unchanged(refusal(format!("{id} has no primary: 'systole database status' shows why")))
+    })
 }
 
 /// What the agents report.

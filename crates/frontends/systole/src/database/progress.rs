@@ -71,7 +71,7 @@ pub fn follow(watch: &mut Watch<'_>, database: &Database, nodes: &[String]) -> R
                 }
             }
             is_done = members.iter().all(|it| it.is_primary() || state.is_in_sync(it) == Some(true))
-                && state.commits() == Some(Commits::Replicated)
+                && matches!(state.commits(), Some(Commits::Replicated | Commits::Unsafe))
                 && now.live.settled;
             let awaited = if state.primary().is_none() { "the primary" } else { COPIES };
             Ok((!is_done && !has_changed).then(|| awaited.to_owned()))

@@ -6,7 +6,7 @@ use postgresql_types::Commits;
 use serde_json::{Value, json};
 use view::health::database::Database;
 use view::health::{Health, Service};
-use view::why::{Manager, Obstacle, Readiness, obstacles_as_json, readiness_as_json};
+use view::why::{Cause, Manager, Obstacle, Readiness, obstacles_as_json, readiness_as_json};
 
 use crate::format::Format;
 
@@ -28,7 +28,7 @@ pub(super) fn show(format: &Format) -> Result<(), Problem> {
             (json["name"], json["state"]) = (json!(service.id), json!(service.state.name()));
             (json["address"], json["port"]) = (json!(address), json!(port));
             json["obstacles"] = json!(obstacles_as_json(&service.obstacles, Manager::Systole));
-            json["risks"] = json!(obstacles_as_json(&risks(database), Manager::Systole));
+            json["risks"] = json!(obstacles_as_json(&risks(&health, service, database), Manager::Systole));
             json["failover"] = readiness_as_json(&service.failover, Manager::Systole);
             json
         };
@@ -63,6 +63,7 @@ fn text(health: &Health, service: &Service, database: &Database, address: Option
             format!("Commits: on at least {} of {} copies", database.majority(), database.members.len())
         }
         Commits::OneCopy => "Commits: only on the primary".to_owned(),
+        Commits::Unsafe => "Commits: some may be only on the primary".to_owned(),
         Commits::Blocked => "Commits: blocked".to_owned(),
     }));
     let list = |all: &[Obstacle]| {
@@ -80,11 +81,16 @@ fn text(health: &Health, service: &Service, database: &Database, address: Option
         service.obstacles.iter().filter(|it| !service.failover.obstacles().contains(it)).cloned(),
     );
     lines.extend((!others.is_empty()).then(|| format!("Problems:{}", list(&others))));
-    let risks = risks(database);
+    let risks = risks(health, service, database);
     lines.extend((!risks.is_empty()).then(|| format!("Risks:{}", list(&risks))));
     lines.join("\n") + "\n"
 }
 
-fn risks(database: &Database) -> Vec<Obstacle> {
-    database.data_risks().into_iter().map(|cause| Obstacle { cause, through: Vec::new() }).collect()
+/// With what the checks have found, unless the failover's line shows it.
+fn risks(health: &Health, service: &Service, database: &Database) -> Vec<Obstacle> {
+    let found =
+        health.risks.iter().filter(|it| it.resources.contains(&service.id) && it.cause.issue().is_some());
+    let is_new = |cause: &Cause| service.failover.obstacles().iter().all(|it| it.cause != *cause);
+    let causes = database.data_risks().into_iter().chain(found.map(|it| it.cause.clone()).filter(is_new));
+    causes.map(|cause| Obstacle { cause, through: Vec::new() }).collect()
 }

@@ -25,6 +25,8 @@ pub struct Service {
     pub is_allowed: bool,
     /// Its resources, each with its tests and its unit.
     pub resources: Vec<(String, Call)>,
+    /// The data directories of those that are replicated databases.
+    pub databases: BTreeMap<String, String>,
     /// The nodes on which any of its resources is active.
     pub active_on: BTreeSet<String>,
     /// Those on which all are.
@@ -98,6 +100,11 @@ impl Service {
         let ids = resources(&configuration, name)?;
         let services = Services::of(&configuration);
         service.parts = services.find(name).iter().flat_map(|it| &it.parts).map(|it| it.id.clone()).collect();
+        let databases = services.iter().flat_map(|it| it.parts_of(change::services::Kind::Database));
+        let with_datadir = |id: &String| {
+            Some((id.clone(), configuration.parameter(configuration.resource(id)?, "datadir")?))
+        };
+        service.databases = databases.filter_map(|it| with_datadir(&it.id)).collect();
         let is_active =
             |id: &String| wanted.resources.iter().any(|it| it.id == *id && !it.active_on.is_empty());
         let mut units = UnitSettings::all(&configuration);

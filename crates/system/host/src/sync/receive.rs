@@ -253,6 +253,6 @@ fn reload(service: &Service, node: &str, tests_first: bool) -> io::Result<Report
         Some(failure) => {
             Ok(Report { notes: vec![failure], reloaded: Some(Reloaded::Withheld), ..Report::default() })
         }
-        None => reload::run(service),
+        None => reload::run(service, node),
     }
 }

@@ -1,4 +1,4 @@
-//! Reloads the units of a service that are active on this host.
+//! Reloads the units and replicated databases of a service that are active on this host.
 
 use std::io;
 use std::time::Duration;
@@ -41,9 +41,20 @@ fn has_new_workers(before: &[Identity], after: &[Identity]) -> bool {
     !before.is_empty() && !after.is_empty() && after.iter().all(|it| !before.contains(it))
 }
 
-pub(super) fn run(service: &Service) -> io::Result<Report> {
+pub(super) fn run(service: &Service, node: &str) -> io::Result<Report> {
     let (mut report, mut worst) = (Report::default(), Reloaded::Nothing);
     for (id, call) in &service.resources {
+        if let Some(datadir) = service.databases.get(id).filter(|_| service.active_on.contains(node)) {
+            match program::output(&[crate::database::PROGRAM, "reload", datadir]) {
+                Ok(said) => report.notes.push(format!("{id}: {}", said.trim())),
+                Err(error) => {
+                    let failure = Some(format!("{id} has failed to reload: {error}"));
+                    return Ok(Report { reloaded: Some(Reloaded::Failed), failure, ..report });
+                }
+            }
+            worst = worst.max(Reloaded::Confirmed);
+            continue;
+        }
         let restart = format!("{id} has its old configuration until 'systole resource restart {id}'");
         let Some(name) = call.unit.as_ref() else {
             // an address has no configuration

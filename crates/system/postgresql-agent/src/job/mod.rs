@@ -1,12 +1,16 @@
 //! The background process that does all that is slow, and publishes the report and the score. The monitor starts it. It ends with the
 //! next action, or when the monitors stop, as they do in maintenance.
 
+mod access;
 mod backlog;
+mod checks;
 mod copy;
+mod logins;
 mod logs;
 mod primary;
 mod repair;
 mod retention;
+mod senders;
 mod standby;
 mod volumes;
 
@@ -150,6 +154,10 @@ pub fn run() -> io::Result<()> {
     let instance = Instance::open(database, Some(name))?;
     let _retention = retention::Retention::start(&instance);
     crate::conflicts::watch(&instance);
+    for check in [checks::run, logins::run] {
+        let instance = instance.clone();
+        thread::spawn(move || check(&instance));
+    }
     let (mut local, mut standby, mut primary) =
         (Local(None), standby::Standby::default(), primary::Primary::default());
     let (mut changing_since, mut last_error) = (Instant::now(), String::new());

@@ -10,6 +10,7 @@ use postgresql_types::{
 };
 
 use super::backlog::{Backlog, Situation};
+use super::senders::{self, Twins};
 use super::{ASK, Pace, is_time_for_risks};
 use crate::archiver::Archiver;
 use crate::cluster::Shown;
@@ -39,6 +40,7 @@ pub struct Primary {
     risks_examined: Option<Instant>,
     stuck_archiver: Option<StuckArchiver>,
     subscriptions: Subscriptions,
+    twins: Twins,
 }
 
 impl Primary {
@@ -72,6 +74,10 @@ impl Primary {
             setting if setting == quorum.setting() && level.is_some() => Mode::Synchronous,
             _ => Mode::Unknown,
         };
+        let was_changed = level.is_some() && mode != Mode::Synchronous;
+        if was_changed && !instance.volatile.has(Volatile::Released) {
+            senders::note_release(instance)?;
+        }
         let partner = if members.len() == 2 {
             self.partner(instance, followers.first(), level)
         } else {
@@ -98,7 +104,13 @@ impl Primary {
         let examined = is_time_for_risks(&mut self.risks_examined)
             .then(|| self.examine_risks(instance, own, status, timeline, is_writable));
         // the report and the score are published also after an error in that
-        publish(instance, Report { storage: self.volumes.risks(instance), ..self.report(status, commits) });
+        let released =
+            senders::released(instance, &followers, level)?.filter(|_| commits != Commits::OneCopy);
+        let flaws = self.twins.flaws().chain(released).collect();
+        publish(
+            instance,
+            Report { flaws, storage: self.volumes.risks(instance), ..self.report(status, commits) },
+        );
         examined.transpose()?;
         if !status.marks.has(Mark::Backlog) {
             archive::note_progress(instance, &mut own.session)?;
@@ -180,6 +192,7 @@ impl Primary {
         timeline: u32,
         is_writable: bool,
     ) -> io::Result<()> {
+        self.twins.look(instance, &mut own.session)?;
         let archiver = Archiver::read(instance, &mut own.session, true)?;
         self.stuck_archiver = archiver.as_ref().and_then(|it| it.stuck.clone());
         if let Some(archiver) = &archiver {

@@ -164,6 +164,7 @@ impl Standby {
                     Archiver::read(instance, &mut own.session, false)?.and_then(|it| it.stuck);
                 archive::note_failure(instance, &mut upstream.server.session, timeline)?;
                 self.consumers.on_standby(instance, own, &mut upstream.server, &seen.status)?;
+                crate::mirror::follow(instance, &mut upstream.server)?;
             }
             let awaits_mark =
                 status.members.is_none() || instance.database.members.len() == 2 && !stands_alone;

@@ -9,13 +9,13 @@ use std::path::{Path, PathBuf};
 use postgresql_types::Layout;
 use postgresql_types::jobs::Origin;
 
-use super::access::COMMENT;
 use super::{check, join, random_hex, reproduce, superuser, volumes};
 use crate::instance::Membership;
 use crate::notes::{Durable, Notes};
 use crate::process::{self, User, seconds};
 use crate::psql::Session;
 use crate::query::ROLE;
+use crate::role::COMMENT;
 use crate::server::{self, Process};
 use crate::subscriptions;
 

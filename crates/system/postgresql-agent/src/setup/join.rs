@@ -83,8 +83,9 @@ pub fn export(instance: &Instance) -> io::Result<Bundle> {
     let found = instance.membership().zip(instance.durable.get(Durable::Password));
     let (membership, password_file) =
         found.ok_or_else(|| io::Error::other("this host is not a member of the database"))?;
+    let next_password_file = instance.durable.get(Durable::NextPassword);
     let (files, volumes) = (config_files(instance.layout())?, instance.storage().volumes()?);
-    Ok(Bundle { system_id: membership.system_id, password_file, files, volumes })
+    Ok(Bundle { system_id: membership.system_id, password_file, next_password_file, files, volumes })
 }
 
 pub fn join(instance: &Instance, replaces: Replaces, bundle: &Bundle) -> io::Result<Vec<String>> {
@@ -141,6 +142,7 @@ pub fn join(instance: &Instance, replaces: Replaces, bundle: &Bundle) -> io::Res
         Durable::Archived,
     ];
     old.into_iter().try_for_each(|it| instance.durable.clear(it))?;
+    super::access::NOTES.into_iter().try_for_each(|it| instance.durable.clear(it))?;
     joining.complete(instance)?;
     instance.volatile.clear(Volatile::Repairs)?;
     if is_member || instance.volatile.has(Volatile::Report) {

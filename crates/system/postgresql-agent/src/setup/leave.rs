@@ -60,6 +60,7 @@ fn forget(instance: &Instance) -> io::Result<()> {
         [Durable::Password, Durable::Original, Durable::Archived, Durable::Retention, Durable::SeenTimeline]
             .into_iter()
             .try_for_each(|it| instance.durable.clear(it))?;
+        access::NOTES.into_iter().try_for_each(|it| instance.durable.clear(it))?;
         notes::remove(&instance.settings_file())?;
         // the labels of another id mean nothing to a later database
         let _ = instance.storage().forget();

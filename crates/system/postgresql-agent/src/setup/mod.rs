@@ -18,7 +18,7 @@ use postgresql_types::{Database, Layout};
 use crate::instance::{Instance, Membership};
 use crate::process::{self, User, seconds};
 use crate::psql::{Session, conninfo};
-use crate::server;
+use crate::{mirror, password, role, server};
 
 /// Of a job, in bytes.
 const MAX_JOB: u64 = 4 << 20;
@@ -51,6 +51,15 @@ pub fn serve() -> io::Result<String> {
         Job::Release { database, keeps_access } => {
             Outcome::Done(leave::release(&locked(database, None)?, keeps_access)?)
         }
+        Job::Rotate { database, step } => {
+            password::rotate(&locked(database, None)?, step)?;
+            Outcome::Done(Vec::new())
+        }
+        Job::Mirror { database, is_on } => {
+            let mut session = role::superuser(&locked(database, None)?)?;
+            role::grant(&mut session).and_then(|()| mirror::turn(&mut session, is_on))?;
+            Outcome::Done(Vec::new())
+        }
     };
     Ok(serde_json::to_string(&outcome)?)
 }
@@ -79,7 +88,7 @@ pub fn retire_by_hand(datadir: &Path) -> io::Result<String> {
 }
 
 /// A session of the system user with the server in this directory, as `psql` has one after `su - postgres`.
-fn superuser(bindir: &Path, datadir: &Path, database: &str) -> io::Result<Session> {
+pub fn superuser(bindir: &Path, datadir: &Path, database: &str) -> io::Result<Session> {
     let found = server::postmaster(datadir).filter(|it| !it.socket.is_empty());
     let found = found.ok_or_else(|| {
         io::Error::other(format!("no server with a Unix socket is running in {}", datadir.display()))
@@ -89,7 +98,7 @@ fn superuser(bindir: &Path, datadir: &Path, database: &str) -> io::Result<Sessio
     Session::open(bindir, &conninfo(&pairs), seconds(300))
 }
 
-fn random_hex<const BYTES: usize>() -> io::Result<String> {
+pub fn random_hex<const BYTES: usize>() -> io::Result<String> {
     let mut bytes = [0; BYTES];
     std::fs::File::open("/dev/urandom")?.read_exact(&mut bytes).map(|()| hex::encode(bytes))
 }
