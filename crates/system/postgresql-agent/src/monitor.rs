@@ -33,6 +33,7 @@ pub fn monitor(instance: &Instance, is_probe: bool, timeout: Duration) -> Result
                 .unwrap_or_else(|error| instance.log(format!("cannot start the job: {error}")));
             Ok(code)
         }
+        Err(_) if job::takes_over_standby(instance) => Ok(SUCCESS),
         Err(error) => {
             // the demotion or the stop withdraws the score, so that the cluster records the failure before its effects
             let _ = job::end(instance);
@@ -68,9 +69,6 @@ fn examine(instance: &Instance, timeout: Duration) -> io::Result<u8> {
     let Some(postmaster) = server::postmaster(datadir) else {
         return match role {
             _ if is_with_job() || matches!(role, Some(Role::Starting | Role::Repair)) => Ok(SUCCESS),
-            Some(Role::Standby) if job::explains_exit(instance) => {
-                instance.set_role(Role::Repair).map(|()| SUCCESS)
-            }
             None if server::processes(datadir).is_empty() => Ok(NOT_RUNNING),
             _ => failed("the server has exited"),
         };

@@ -29,7 +29,7 @@ use crate::process::{self, seconds, wait_for};
 use crate::query::{Access, Server, Status};
 use crate::{monitor, server};
 
-pub use volumes::explains_exit;
+pub use volumes::{explains_exit, takes_over_standby};
 
 /// Has the database and the member's name, as JSON.
 const VARIABLE: &str = "SYSTOLE_POSTGRESQL_JOB";

@@ -115,6 +115,10 @@ fn apply(instance: &Instance, keep: Option<u64>) -> io::Result<()> {
 
 /// A server that release 0.6.0 has started has a `server.conf` without the line.
 fn include(instance: &Instance) -> io::Result<()> {
+    // the server would log a missing file at each reload
+    if !instance.durable.has(Durable::Retention) {
+        let _ = instance.durable.set(Durable::Retention, HEADER);
+    }
     // a new member has none before its first start
     if !instance.settings_file().exists() {
         return Ok(());
@@ -123,7 +127,7 @@ fn include(instance: &Instance) -> io::Result<()> {
     if text.contains(&line) {
         return Ok(());
     }
-    instance.durable.clear(Durable::Retention)?;
+    instance.durable.set(Durable::Retention, HEADER)?;
     notes::write(&instance.settings_file(), (text + &line).as_bytes(), true)
 }
 

@@ -8,10 +8,11 @@ use std::time::{Duration, Instant};
 use postgresql_types::{Problem, Root, RootKind, StorageRisk};
 
 use super::{ASK, retention};
-use crate::instance::Instance;
-use crate::process::seconds;
+use crate::instance::{Instance, Role};
+use crate::process::{seconds, wait_for};
 use crate::promote::Obstacle;
 use crate::query::{Access, Server};
+use crate::server;
 use crate::storage::layout;
 
 /// How often new volumes are labelled, and the risks examined.
@@ -97,4 +98,13 @@ pub fn explains_exit(instance: &Instance) -> bool {
     };
     instance.storage().require_whole().is_err()
         || instance.survey(ASK).iter().any(|it| it.leads() && awaits(&it.name))
+}
+
+/// For a monitor that has failed. It may have met the server in the middle of such an exit.
+pub fn takes_over_standby(instance: &Instance) -> bool {
+    let has_exited = || Ok(server::postmaster(&instance.layout().datadir).is_none().then_some(()));
+    instance.role() == Some(Role::Standby)
+        && explains_exit(instance)
+        && matches!(wait_for(seconds(3), has_exited), Ok(Some(())))
+        && instance.set_role(Role::Repair).is_ok()
 }
