@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use crate::findings::{Problem, Severity};
+use crate::health::replication::Kind;
 use crate::health::{Health, Level, Service, State};
 use crate::status::{NodeStatus, Status};
 use crate::why::{Cause, Readiness};
@@ -144,7 +145,9 @@ fn facts(health: &Health, status: &Status) -> impl Iterator<Item = String> {
     let degraded = &tops(&|it| it.state == State::Degraded || health.outage(it).is_some()) - &not_up;
     let unmonitored = tops(&|it| it.is_unmonitored);
     // an unfinished removal leaves the address of a database running
-    let stopped_databases = tops(&|it| it.database.is_some() && it.state == State::Disabled);
+    let stopped_databases = tops(&|it| {
+        it.replication.as_ref().is_some_and(|it| it.kind == Kind::Database) && it.state == State::Disabled
+    });
     let others = &(&not_up | &unmonitored) | &stopped_databases;
     let blocked = &tops(&|it| matches!(it.failover, Readiness::Blocked(_))) - &others;
     let up = &(&tops(&Service::is_up) - &others) - &degraded;

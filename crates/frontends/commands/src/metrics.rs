@@ -1,5 +1,6 @@
 //! The cluster as numbers, in the text form that Prometheus reads.
 
+mod disks;
 mod table;
 
 use std::collections::BTreeMap;
@@ -74,6 +75,7 @@ pub fn text(sources: &Sources<'_>) -> String {
     page.single("problems", sources.health.problem_count());
     services(&mut page, sources.health);
     databases(&mut page, sources.health);
+    disks::add(&mut page, sources.health);
     hosts(&mut page, sources.health);
     nodes(&mut page, sources.status);
     connections(&mut page, sources.status);

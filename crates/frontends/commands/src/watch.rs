@@ -37,7 +37,13 @@ impl Snapshot {
     pub fn of(session: &mut Session) -> Result<Snapshot, Problem> {
         // in this order, the CIB has all results if the cluster was idle
         let live = session.client()?.status()?;
-        Ok(Snapshot::with(live, Configuration::new(session.cib()?)))
+        let now = Snapshot::with(live, Configuration::new(session.cib()?));
+        if now.survey.disks().next().is_none() {
+            return Ok(now);
+        }
+        // the reports of the hosts are large, so other clusters do without them
+        let checks = session.client()?.status_with_checks()?.checks;
+        Ok(Snapshot::with(api::Status { checks, ..now.live }, now.configuration))
     }
 
     pub fn with(live: api::Status, configuration: Configuration) -> Snapshot {

@@ -126,7 +126,11 @@ fn show(mut source: Source, sections: &Sections, arguments: &Arguments) -> Resul
             .into_iter()
             .chain(moves.iter().map(|it| short_move(it, health.name(&it.resource))));
         let roll = commands::roll::summary(&configuration, &status).filter(|_| facts.stopped_roll.is_none());
-        let notes = vec![("Manual", manual.collect()), ("Roll", Vec::from_iter(roll.map(|it| it.0)))];
+        let notes = vec![
+            ("Data", health.lone_copies()),
+            ("Manual", manual.collect()),
+            ("Roll", Vec::from_iter(roll.map(|it| it.0))),
+        ];
         let problems = &view::findings::problems(cluster);
         print!(
             "{}",
@@ -139,6 +143,7 @@ fn show(mut source: Source, sections: &Sections, arguments: &Arguments) -> Resul
     let screen = monitor::screen(&status, &about, &health.fail_counts, &[], sections, &clock::ctime);
     let mut paragraphs = Vec::from_iter(quorum(live.as_ref(), &health).map(|line| format!("Quorum: {line}")));
     paragraphs.extend(commands::roll::summary(&configuration, &status).map(|it| it.0));
+    paragraphs.extend(health.lone_copies().iter().map(|it| format!("Data: {it}.")));
     paragraphs.extend(findings("Problems", &health.problems));
     let now = clock::now().timestamp();
     let waits = health.other_waits().map(|it| item(&it.sentence(now), Some(&it.advice)));

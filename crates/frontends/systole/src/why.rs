@@ -142,7 +142,7 @@ fn about_node(node: &str, health: &view::health::Health, fenced: Option<String>,
         if services.is_empty() { "no service".to_owned() } else { services.join(", ") }
     );
     text.extend(fenced.map(|line| format!("  {line}\n")));
-    let has_replica = health.services.iter().any(|it| it.promotable && it.database.is_none());
+    let has_replica = health.has_fragile_replica();
     text.extend(
         obstacles
             .iter()

@@ -141,6 +141,9 @@ pub struct ResourceChecks {
     /// The interval of each recurring monitor, and the duration of its last run, in milliseconds.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub monitors: Vec<(u64, u64)>,
+    /// Of DRBD, a shared volume group or a file system. Absent before 0.7.0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disk: Option<crate::DiskReport>,
 }
 
 /// A listening socket of a host.

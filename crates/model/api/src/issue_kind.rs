@@ -69,6 +69,10 @@ kinds! {
     Device = "device",
     /// A directory is missing.
     Directory = "directory",
+    /// A file system of the cluster is nearly full.
+    DiskSpace = "disk-space",
+    /// The host does not report the state of a DRBD resource or volume group.
+    DiskUnknown = "disk-unknown",
     /// A DRBD resource can take writes before its peer is barred from promotion.
     DrbdFencing = "drbd-fencing",
     /// A DRBD resource lacks the handler `unfence-peer`.

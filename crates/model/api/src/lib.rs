@@ -8,6 +8,7 @@
 
 mod change;
 mod checks;
+mod disks;
 pub mod events;
 mod failover;
 mod issue_kind;
@@ -28,6 +29,7 @@ pub use checks::{
     CheckAction, CheckOrder, CheckOrdered, CheckTrial, Checks, ComparedItem, HostChecks, HostIssue, Impact,
     Listener, ResourceChecks, StatusQuery, TrialResult, Validation,
 };
+pub use disks::{DiskReport, DiskSpace, DrbdReport, Visibility};
 pub use failover::{Failover, LossForecast, Recovery, Silence};
 pub use issue_kind::IssueKind;
 pub use records::{ClusterEvents, MissingRecord};

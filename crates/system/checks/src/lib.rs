@@ -6,6 +6,7 @@
 mod access;
 pub mod active;
 mod config;
+pub mod disks;
 mod drbd;
 pub mod files;
 mod host;
@@ -104,6 +105,9 @@ pub struct Checked {
     pub is_partial: bool,
     pub has_built_in_test: bool,
     pub call: Option<Call>,
+    /// What the daemon keeps reading for it.
+    #[serde(default)]
+    pub disk: Option<disks::Source>,
 }
 
 /// The result for one [`Need`].
@@ -248,6 +252,7 @@ pub async fn run(input: Input) -> Result<Output, String> {
         Checked {
             id: it.id,
             unit: it.unit,
+            disk: it.disk,
             definition: it.definition,
             issues: found.issues,
             items: signed(found.items),

@@ -10,6 +10,7 @@ use cib::iso8601::Zone;
 use scheduler::model::{Model, NodeId, PlanOptions, ResourceId};
 use scheduler::state;
 use serde::{Deserialize, Serialize};
+use view::health::disks::{self, Source};
 use view::health::subjects::{self, Subjects};
 
 use crate::active::Test;
@@ -83,6 +84,7 @@ pub(crate) struct Resource {
     pub runs_everywhere: bool,
     /// It has to run with a file system that the cluster mounts.
     pub uses_storage: bool,
+    pub disk: Option<Source>,
     pub call: Option<Call>,
     pub tests: Vec<Test>,
     pub seeds: Seeds,
@@ -199,6 +201,7 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
                 .map(|it| model.nodes[*it].name.to_string())
                 .collect(),
             uses_storage: false,
+            disk: None,
             unit: unit.map(|it| it.0),
             runs_everywhere: top.is_clone() && !top.promotable && !top.unique,
             definition: subjects::definition(&mut model, subject.checked),
@@ -210,8 +213,8 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
     if cib.configuration.constraints.iter().any(|it| matches!(it, cib::config::Constraint::Colocation(_))) {
         wanted.units.values_mut().for_each(|it| it.top = None);
     }
-    for index in users_of(cib, input, mounts) {
-        wanted.resources[index].uses_storage = true;
+    if !mounts.is_empty() || all.iter().any(|it| Source::of(&model, it.checked).is_some()) {
+        note_storage(cib, input, mounts, &mut wanted.resources);
     }
     if !is_remote {
         wanted.alerts =
@@ -243,16 +246,19 @@ pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
     wanted
 }
 
-/// The indexes of the resources that have to run with one of these mounts.
-fn users_of(cib: &Cib, input: &Input, mounts: BTreeSet<usize>) -> BTreeSet<usize> {
-    if mounts.is_empty() {
-        return mounts;
-    }
+/// Notes the disk of each resource, and whether it has to run with one of these mounts.
+fn note_storage(cib: &Cib, input: &Input, mounts: BTreeSet<usize>, resources: &mut [Resource]) {
     let mut model = state::build(cib, Zone::UTC.at(input.now).into(), PlanOptions::default());
     scheduler::constraints::unpack(&mut model);
     // it also adds the colocations within groups
     scheduler::ordering::implicit::create(&mut model);
-    Subjects::of(&model).with_dependents(mounts)
+    let subjects = Subjects::of(&model);
+    for index in subjects.with_dependents(mounts) {
+        resources[index].uses_storage = true;
+    }
+    for (index, source) in disks::sources(&model, &subjects) {
+        resources[index].disk = Some(source);
+    }
 }
 
 /// The paths that the resource's meta attributes name.

@@ -168,14 +168,14 @@ impl Rehearsal {
         down.flat_map(|(service, _)| catalog.missing(*service, &watch.places)).any(|id| !is_expected(id))
     }
 
-    /// Simulated agents promote any instance. The PostgreSQL agent does not, with too few copies.
+    /// Simulated agents promote any instance. A real one may refuse, with too few copies.
     fn note_refusals(&self, watch: &Watch, outcome: &mut Outcome) {
         let catalog = &self.base.catalog;
-        for (id, part, database) in
-            catalog.parts.iter().filter_map(|(id, it)| Some((id, it, it.database.as_ref()?)))
+        for (id, part, takeover) in
+            catalog.parts.iter().filter_map(|(id, it)| Some((id, it, it.takeover.as_ref()?)))
         {
             let Some(place) = watch.places.get(id).filter(|it| !it.promoted.is_empty()) else { continue };
-            if let Some(why) = database.obstacle_with(|it| place.active.contains(&it.node)) {
+            if let Some(why) = takeover.obstacle_with(|node| place.active.contains(node)) {
                 for service in part.dependents.iter().map(|it| catalog.services[*it].0.clone()) {
                     outcome.outages.retain(|it| it.service != service);
                     outcome.outages.push(Outage {

@@ -37,13 +37,13 @@ pub(super) struct Part {
     pub is_promotable: bool,
     pub is_managed: bool,
     pub promoted_max: usize,
-    /// See [`view::health::waits_for_standby`].
+    /// See [`view::health::replication::waits_for_standby`].
     pub waits_for_standby: bool,
-    /// See [`view::health::needs_peers`].
+    /// See [`view::health::replication::needs_peers`].
     pub needs_peers: Option<&'static str>,
-    /// What the PostgreSQL agent has reported before any failure.
-    pub database: Option<view::health::database::Database>,
-    /// Of such a database: its service, and those that have to run with it.
+    /// The rule of its agent, with the copies as they were before any failure.
+    pub takeover: Option<view::health::replication::Takeover>,
+    /// With such a rule: its service, and those that have to run with it.
     pub dependents: BTreeSet<usize>,
     /// Permanent constraints allow it only where it runs, so it is meant to go down with that host.
     pub is_bound: bool,
@@ -120,7 +120,7 @@ impl Part {
         let instances = model.resources[model.top_of(id)].children.len();
         let needs_peers = model.resources[model.top_of(id)]
             .is_clone()
-            .then(|| view::health::needs_peers(model, id, instances))
+            .then(|| view::health::replication::needs_peers(model, id, instances))
             .flatten();
         let (it, top) = (&model.resources[id], &model.resources[model.top_of(id)]);
         let monitors = state::operations(model, id).iter().filter_map(Monitor::of);
@@ -131,9 +131,9 @@ impl Part {
             is_promotable: top.promotable,
             is_managed: it.managed,
             promoted_max: top.clone_settings().map_or(0, |it| it.promoted_max.unsigned_abs() as usize),
-            waits_for_standby: view::health::waits_for_standby(it),
+            waits_for_standby: view::health::replication::waits_for_standby(it),
             needs_peers,
-            database: view::health::database::Database::of(model, id, |node| {
+            takeover: view::health::replication::Takeover::of(model, id, |node| {
                 let instances = top.children.iter().map(|it| &model.resources[*it]);
                 instances.filter(|it| it.active_on.contains(&node)).map(|it| it.current_role).max()
             }),
@@ -179,7 +179,7 @@ impl Catalog {
     pub fn find_dependents(&mut self, model: &Model<'_>) {
         let subjects = view::health::subjects::Subjects::of(model);
         for (index, subject) in subjects.all.iter().enumerate() {
-            if self.parts.get(&subject.id).is_some_and(|it| it.database.is_some()) {
+            if self.parts.get(&subject.id).is_some_and(|it| it.takeover.is_some()) {
                 let parts = subjects
                     .with_dependents([index])
                     .into_iter()

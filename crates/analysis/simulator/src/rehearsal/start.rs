@@ -223,7 +223,7 @@ impl Base {
         for id in health::bound(model.cib, conditions.now.into()) {
             catalog.parts.entry(id).and_modify(|it| it.is_bound = true);
         }
-        if catalog.parts.values().any(|it| it.database.is_some()) {
+        if catalog.parts.values().any(|it| it.takeover.is_some()) {
             catalog.find_dependents(
                 &scheduler::plan(model.cib, conditions.now.into(), PlanOptions::default()).model,
             );

@@ -134,4 +134,5 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
         "A replication slot keeps WAL on a standby, or an outside standby does not follow the primary.",
     ),
     (81, &[Warning], "A restore of a replicated database may follow a timeline that was begun by hand."),
+    (90, &[Warning], "A file system of the cluster has used 90 % of its space or inodes."),
 ];

@@ -280,6 +280,8 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
             return None;
         }
         Cause::Database { node, .. } => (Subject::Node(node), Rank::Symptom),
+        Cause::FrozenWrites { resource, .. } => (Subject::Placement(resource), Rank::Stuck),
+        Cause::StaleCopy { resource, .. } => (Subject::Placement(resource), Rank::Diagnosis),
         Cause::Unchecked { .. } | Cause::Probing { .. } => {
             (Subject::Issue(IssueKind::Unchecked.to_string()), Rank::Symptom)
         }
@@ -357,8 +359,7 @@ fn links(all: &[Member], health: &Health) -> BTreeMap<Subject, Subject> {
 /// The node of a database's failed start, if the agent's report there has the reason and the remedy.
 fn diagnosed_by_agent(it: &Member, health: &Health) -> Option<String> {
     let (Subject::Resource(id), Some(node)) = (&it.subject, &it.finding.node) else { return None };
-    let member = health.service(id)?.database.as_ref()?.member(node)?;
-    (member.role.is_none() && member.problem().is_some()).then(|| node.clone())
+    health.copy(id, node)?.explains_failure.then(|| node.clone())
 }
 
 fn root_subject(it: &Member, links: &BTreeMap<Subject, Subject>, health: &Health) -> Subject {
@@ -366,6 +367,12 @@ fn root_subject(it: &Member, links: &BTreeMap<Subject, Subject>, health: &Health
     let first = match &it.finding.cause {
         Some(Cause::Banned { node, guard: Some(Guard::Drbd { .. }), .. }) if is_absent(node, health) => {
             Subject::Node(node.clone())
+        }
+        Some(Cause::Banned { resource, node, guard: Some(Guard::Drbd { .. }), .. }) => {
+            // the state of that copy says why the constraint stays
+            let mut own = health.services.iter().filter(|it| it.top == *resource);
+            let diagnosed = own.find(|it| health.copy(&it.id, node).is_some_and(|it| it.problem.is_some()));
+            diagnosed.map_or_else(|| it.subject.clone(), |it| Subject::Placement(it.id.clone()))
         }
         // the agents that set attributes are stopped, and nobody is left to fence this node
         Some(Cause::Banned { guard: Some(Guard::Attributes { values, .. }), .. })

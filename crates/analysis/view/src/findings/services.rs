@@ -35,15 +35,12 @@ pub(super) fn findings(cluster: Cluster<'_>) -> Vec<Finding> {
         planned
             .map(|it| finding(6, Severity::Warning, it, format!("this keeps {} down", it.names()), manager)),
     );
-    let has_replica = health.services.iter().any(|it| it.promotable && it.database.is_none());
+    let has_replica = health.has_fragile_replica();
     for it in &mut found {
         it.caution = it.cause.as_ref().and_then(|cause| health.facts.caution(cause, has_replica));
     }
     found.extend(health.hosts.iter().flat_map(|it| &it.services).filter_map(stop_risk));
-    let is_refusal = |it: &&FailCount| {
-        let database = health.service(&it.resource).and_then(|it| it.database.as_ref());
-        database.and_then(|database| database.member(&it.node)).is_some_and(|it| it.has_refused)
-    };
+    let is_refusal = |it: &&FailCount| health.copy(&it.resource, &it.node).is_some_and(|it| it.has_refused);
     found.extend(health.fail_counts.iter().filter(|it| !is_refusal(it)).map(failures));
     found.extend(health.hosts.iter().flat_map(|it| &it.services).flat_map(helpers));
     found.extend(health.facts.complaints.iter().map(complaint));

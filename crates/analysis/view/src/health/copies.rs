@@ -2,16 +2,16 @@
 
 use cib::Cib;
 use cib::iso8601::Clock;
-use cib::value::{Role, Score};
-use scheduler::model::{Id, NodeId, ResourceId};
+use cib::value::Role;
+use scheduler::model::{Id, ResourceId};
 use scheduler::state::{launcher_of_node, operations};
 
+use super::replication::{Kind, Replication};
 use super::service::{self, Service};
 use super::subjects::Subjects;
 use crate::status::monitor::FailCount;
+use crate::why::Facts;
 use crate::why::run::Run;
-use crate::why::search::promotion_score;
-use crate::why::{Cause, Facts};
 
 #[derive(Clone, Debug, Default)]
 pub struct Survey {
@@ -38,7 +38,7 @@ pub struct Instance {
     pub host: String,
     pub promoted: bool,
     pub managed: bool,
-    /// What the agent says about a replica, if anything.
+    /// See [`super::replication::Member::in_sync`].
     pub in_sync: Option<bool>,
 }
 
@@ -46,6 +46,16 @@ impl Copies {
     /// The instances that clients use.
     pub fn serving(&self) -> impl Iterator<Item = &Instance> {
         self.running.iter().filter(|it| it.promoted || !self.service.promotable)
+    }
+}
+
+impl Survey {
+    /// The replicated disks. Only the reports of the hosts say much about them.
+    pub fn disks(&self) -> impl Iterator<Item = &Replication> {
+        self.services
+            .iter()
+            .filter_map(|it| it.service.replication.as_ref())
+            .filter(|it| it.kind == Kind::Disk)
     }
 }
 
@@ -74,23 +84,6 @@ fn instance(run: &Run<'_>, id: ResourceId, service: &Service) -> Option<Instance
         host: model.nodes[launcher.map_or(node, |it| it.0)].name.to_string(),
         promoted,
         managed: model.resources[id].managed,
-        in_sync: match &service.database {
-            _ if promoted => Some(true),
-            Some(database) => database.member(&model.nodes[node].name).and_then(|it| database.is_in_sync(it)),
-            None => service.promotable.then(|| in_sync(run, id, node)).flatten(),
-        },
+        in_sync: service.replication.as_ref().and_then(|it| it.member(&model.nodes[node].name)?.in_sync),
     })
-}
-
-fn in_sync(run: &Run<'_>, id: ResourceId, node: NodeId) -> Option<bool> {
-    let resource = &run.model.resources[id];
-    // `pgsql` lets only its synchronous standby be promoted, so the score of the others says nothing
-    let status = format!("{}-data-status", resource.configured_id);
-    if let Some(status) = scheduler::placement::attribute_for(&run.model, id, node, &status, false) {
-        return Some(status.starts_with("STREAMING"));
-    }
-    let (_, score) = promotion_score(&run.model, id, node)?;
-    let is_stale =
-        super::storage::stale_copies(run, &[id]).iter().any(|it| matches!(it, Cause::StaleCopy { .. }));
-    Some(score >= Score::ZERO && !is_stale)
 }

@@ -1,7 +1,5 @@
 //! Replicated PostgreSQL servers, according to what `ocf:systole:postgresql` publishes on each node.
 
-use std::collections::BTreeMap;
-
 use cib::nvpair::{self, Values};
 use cib::rule::RuleInput;
 use cib::status::HistoryEntry;
@@ -92,13 +90,16 @@ impl Member {
         let lag = report
             .filter(|it| it.lag > 0)
             .map(|it| format!(", over {} behind", postgresql_types::size(it.lag << 20)));
-        let state = match self.state() {
+        format!("{}{}", self.state_in_words(), progress.or(lag).unwrap_or_default())
+    }
+
+    pub(super) fn state_in_words(&self) -> &'static str {
+        match self.state() {
             "unusable" => "without usable data",
             "waiting" => "not streaming",
             "catching-up" => "catching up",
             other => other,
-        };
-        format!("{state}{}", progress.or(lag).unwrap_or_default())
+        }
     }
 
     /// What the agent reports, and the remedy.
@@ -147,12 +148,6 @@ impl Database {
             instances.iter().filter_map(|it| run.working[it.index()]).find(|it| it.0 == node).map(|it| it.1)
         };
         Database::of(&run.model, *instances.first()?, role_on)
-    }
-
-    /// For any of its instances.
-    pub(crate) fn of_leaf(run: &Run<'_>, leaf: ResourceId) -> Option<Database> {
-        let parent = run.model.resources[leaf].parent?;
-        Database::of_instances(run, &run.model.resources[parent].children)
     }
 
     pub fn member(&self, node: &str) -> Option<&Member> {
@@ -292,7 +287,7 @@ impl Database {
             .or_else(|| Some(self.cause(node, DatabaseTrouble::Repair, text, &self.remedy(member))))
     }
 
-    fn blocked(&self) -> Option<Cause> {
+    pub(super) fn blocked(&self) -> Option<Cause> {
         let primary = self.primary().filter(|_| self.commits() == Some(Commits::Blocked))?;
         let absent = Vec::from_iter(self.standbys().filter(|it| !it.streams()));
         let states = String::from_iter(absent.iter().map(|it| format!("; {} is {}", it.node, it.describe())));
@@ -394,17 +389,6 @@ impl Database {
         .concat()
     }
 
-    /// A line for each member.
-    pub fn lines(&self) -> impl Iterator<Item = String> {
-        self.members.iter().map(|it| {
-            format!(
-                "its copy on {} is {}",
-                it.node,
-                if it.is_primary() { "the primary".to_owned() } else { it.describe() }
-            )
-        })
-    }
-
     pub fn json(&self) -> Value {
         let member = |it: &Member| {
             let report = it.current();
@@ -453,19 +437,6 @@ pub(super) fn note(run: &Run<'_>, services: &mut [Service]) {
             }
         }
     }
-}
-
-/// By subject, what speaks against the failover of a database. That also holds for the services that have to run with it.
-pub(super) fn against_failovers(run: &Run<'_>, subjects: &Subjects) -> BTreeMap<usize, Cause> {
-    let mut all = BTreeMap::new();
-    for (index, subject) in subjects.all.iter().enumerate() {
-        if let Some(cause) =
-            Database::of_instances(run, &subject.instances).and_then(|it| it.against_failover())
-        {
-            all.extend(subjects.with_dependents([index]).into_iter().map(|it| (it, cause.clone())));
-        }
-    }
-    all
 }
 
 /// The repairs that the agent is making, and what endangers the data.

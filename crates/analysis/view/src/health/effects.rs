@@ -128,7 +128,7 @@ fn row(kind: IssueKind) -> Effects {
 
         // checks without a result
         Kind::Checks | Kind::Table | Kind::Timeout | Kind::Unchecked => USUAL,
-        Kind::Search | Kind::Untested => {
+        Kind::DiskUnknown | Kind::Search | Kind::Untested => {
             Effects { readiness: OnReadiness::Incomplete, drain: OnDrain::Warns, ..USUAL }
         }
         Kind::SkippedTest => Effects { readiness: OnReadiness::Note, ..USUAL },
@@ -174,6 +174,7 @@ fn row(kind: IssueKind) -> Effects {
         },
 
         // what has happened to a resource
+        Kind::DiskSpace => finding(90, "writes fail when it is full, and a failover does not help"),
         Kind::FailCount | Kind::RestartLoop | Kind::TooManyCopies => USUAL,
         Kind::FailedMigration | Kind::FailedPromote | Kind::FailedStart => {
             finding(54, "nothing shows that the cause was repaired")

@@ -2,6 +2,7 @@
 //! a plan that brings the service up elsewhere.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 
 use cib::Cib;
 use cib::options::NoQuorumPolicy;
@@ -43,7 +44,7 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
         }
     }
     let affordable = work_limit / (run.model.nodes.len() * run.model.resources.len()).max(1);
-    let verdicts = super::database::against_failovers(run, &evidence.subjects);
+    let verdicts = super::replication::against_failovers(run, &evidence.subjects);
     let mut found: BTreeMap<usize, BTreeSet<Obstacle>> = BTreeMap::new();
     for (number, (host, indexes)) in by_host.into_iter().enumerate() {
         let hosted: Vec<&Service> = indexes.iter().map(|index| &services[*index]).collect();
@@ -61,26 +62,21 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
         for (index, (own, targets)) in indexes.into_iter().zip(own) {
             let of_hosts = evidence.obstacles(run, subjects[&*services[index].id], host, &targets);
             let own = own.into_iter().map(|it| as_forecast(run, it, &bound));
-            // the agent's own verdict follows below, and says more than the missing score
-            let has_verdict = verdicts.contains_key(&subjects[&*services[index].id]);
-            let own = own.filter(|it| !has_verdict || !matches!(it.cause, Cause::Database { .. }));
+            // the verdict on the copies follows below, and says more than the missing score
+            let verdict = verdicts.get(&subjects[&*services[index].id]).map_or(&[][..], Vec::as_slice);
+            let own =
+                own.filter(|it| verdict.iter().all(|known| discriminant(known) != discriminant(&it.cause)));
             found.entry(index).or_default().extend(own.chain(of_hosts).chain(common.iter().cloned()));
         }
     }
     for (index, obstacles) in found {
         let service = &mut services[index];
-        let standby =
-            super::standby::missing(run, &service.instances).filter(|_| service.obstacles.is_empty());
-        let database = verdicts.get(&subjects[&*service.id]).cloned();
-        let stale = super::storage::stale_copies(run, &service.instances);
+        let standby = service.replication.as_ref().and_then(|it| it.no_standby.clone());
+        let standby = standby.filter(|_| service.obstacles.is_empty());
+        let of_copies = verdicts.get(&subjects[&*service.id]).into_iter().flatten().cloned();
         let waits = run.facts.waiting.iter().filter(|it| it.needs_administrator && it.names(&service.id));
         let hazards = evidence.hazards.of_service(subjects[&*service.id]);
-        let causes = standby
-            .into_iter()
-            .chain(database)
-            .chain(stale)
-            .chain(hazards)
-            .chain(waits.map(ClusterWait::cause));
+        let causes = standby.into_iter().chain(of_copies).chain(hazards).chain(waits.map(ClusterWait::cause));
         let actual = Readiness::of(obstacles.into_iter().chain(causes.map(here)));
         service.failover =
             if service.bound_to.is_some() { Readiness::Bound(Box::new(actual)) } else { actual };

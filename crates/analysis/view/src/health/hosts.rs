@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::effects::{Effects, OnDrain, OnReadiness};
 use super::service::serves_on;
 use super::subjects::{self, Subjects};
-use super::{differences, files};
+use super::{differences, disks, files};
 use crate::why::run::Run;
 
 /// What the events of its host say after the resource's name, when its recovery begins and ends to wait for a package upgrade.
@@ -206,6 +206,7 @@ impl Table {
             reports.insert(node, report.resources.iter().map(|it| (&*it.id, it)).collect());
         }
         let renamed = super::client_links::Renamed::of(model);
+        let sources = disks::sources(model, subjects);
         let (mut services, mut used) = (Vec::new(), BTreeSet::new());
         for (index, subject) in subjects.all.iter().enumerate() {
             let report = |node: NodeId| match reports.get(&node).map(|it| it.get(&*subject.id)) {
@@ -247,6 +248,9 @@ impl Table {
                     serving.contains(&node),
                 ));
                 issues.extend(database.iter().flat_map(|it| it.issues(&model.nodes[node].name)));
+                if let Some((source, own)) = sources.get(&index).zip(own.as_ref().ok()) {
+                    issues.extend(disks::issue(source, own.disk.as_ref(), active.contains(&node)));
+                }
                 // a unit can join the group only if every host offers it; on another, its start condition may be false
                 issues.retain(|it| !it.is(IssueKind::PulledIn) || is_reported_by_all(it));
                 let mut notes = Vec::new();

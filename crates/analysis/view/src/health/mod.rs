@@ -10,6 +10,7 @@ pub mod copies;
 pub mod database;
 mod database_flaws;
 mod differences;
+pub mod disks;
 pub mod effects;
 mod evidence;
 mod excess;
@@ -20,9 +21,9 @@ mod hazards;
 pub mod hosts;
 pub mod last_copy;
 mod pending;
+pub mod replication;
 mod service;
 mod stalls;
-mod standby;
 pub(crate) mod storage;
 pub mod subjects;
 pub mod untried;
@@ -33,7 +34,6 @@ pub use excess::Excess;
 pub(crate) use failover::WORK_LIMIT;
 pub use findings::Finding;
 pub use service::{Service, State};
-pub use standby::{needs_peers, waits_for_standby};
 pub use storage::uses_locks;
 pub use verdict::{Level, abridged};
 
@@ -58,6 +58,8 @@ pub struct Health {
     pub named: Services,
     /// The floating addresses, by [`Service::top`].
     pub addresses: BTreeMap<String, BTreeSet<String>>,
+    /// The file systems that the cluster mounts.
+    pub disks: Vec<disks::Disk>,
     /// What is wrong now, and nobody asked for.
     pub problems: Vec<Finding>,
     /// What an administrator asked for: disabled resources, standby, maintenance.
@@ -108,6 +110,22 @@ impl Health {
             .binary_search_by(|it| (*it.id).cmp(cib::base_name(id)))
             .ok()
             .map(|at| &self.services[at])
+    }
+
+    /// Whether a fenced node may have been the primary of data that does not repair itself.
+    pub fn has_fragile_replica(&self) -> bool {
+        self.services.iter().filter_map(|it| it.replication.as_ref()).any(|it| !it.repairs_itself())
+    }
+
+    /// A line for each replicated disk that is in use while its other copies are away.
+    pub fn lone_copies(&self) -> Vec<String> {
+        let all = self.services.iter().filter(|_| self.facts.stale.is_none());
+        all.filter_map(|it| it.replication.as_ref()?.lone_copy()).collect()
+    }
+
+    /// The copy of a primitive's data on a node.
+    pub fn copy(&self, id: &str, node: &str) -> Option<&replication::Member> {
+        self.service(id)?.replication.as_ref()?.member(node)
     }
 
     /// A problem of the service that only a host knows, such as a restart loop.
@@ -193,16 +211,19 @@ pub fn explain(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Fact
         let failures = service.obstacles.iter().filter(|it| {
             matches!(it.cause, Cause::Recovering { .. } | Cause::NoStandby { .. } | Cause::Database { .. })
         });
-        part.remarks.extend(service.database.iter().flat_map(database::Database::lines));
+        part.remarks.extend(service.replication.iter().flat_map(replication::Replication::lines));
         part.remarks.extend(failures.map(why::Obstacle::sentence));
         let is_news = |cause: &Cause| service.failover.obstacles().iter().all(|it| it.cause != *cause);
         let of_hosts = found.iter().filter(|(cause, id)| *id == Some(&service.id) && is_news(cause));
-        let doubled =
-            service.obstacles.iter().map(|it| &it.cause).filter(|it| matches!(it, Cause::RunsTwice { .. }));
+        let has_fix = |it: &&Cause| match it {
+            Cause::StaleCopy { .. } => is_news(it),
+            _ => matches!(it, Cause::RunsTwice { .. } | Cause::FrozenWrites { .. }),
+        };
+        let of_data = service.obstacles.iter().map(|it| &it.cause).filter(has_fix);
         part.remarks.extend(
             of_hosts
                 .map(|it| &it.0)
-                .chain(doubled)
+                .chain(of_data)
                 .map(|it| format!("{}. Fix: {}", it.sentence(), it.advice(facts.manager))),
         );
         part.remarks.extend(
@@ -273,6 +294,7 @@ fn of_run(mut run: Run<'_>) -> Health {
         hosts: table,
         named: Services::of_typed(&run.model.cib.configuration),
         addresses,
+        disks: disks::all(&run, &evidence.subjects, &services),
         waits: why::waits::all(&run),
         failover_blocked: findings::of_failover(&services, |it| matches!(it, Readiness::Blocked(_))),
         failover_unknown: findings::of_failover(&services, |it| matches!(it, Readiness::Unknown(_))),

@@ -7,6 +7,7 @@ use api::IssueKind;
 use cib::value::Role;
 use scheduler::model::{Id, Model, NodeId, ResourceId};
 
+use super::replication::{self, Replication};
 use crate::why::run::{Run, planned};
 use crate::why::search::{Search, here, promotable_around, shortfall};
 use crate::why::{Cause, Obstacle, Readiness};
@@ -36,7 +37,9 @@ pub struct Service {
     pub is_unmonitored: bool,
     /// It has more copies or primaries than allowed, which is always critical.
     pub excess: Option<super::Excess>,
-    /// What the PostgreSQL agent reports.
+    /// The copies of its data, if it is promotable.
+    pub replication: Option<Replication>,
+    /// All that the PostgreSQL agent reports, for the commands and metrics of databases.
     pub database: Option<super::database::Database>,
     pub(super) instances: Vec<ResourceId>,
 }
@@ -107,6 +110,7 @@ pub(super) fn all(run: &Run<'_>) -> Vec<Service> {
         Vec::from_iter(instances(&run.model).into_iter().map(|(id, instances)| assess(run, id, instances)));
     super::client_links::note(run, &mut all);
     super::database::note(run, &mut all);
+    replication::note(run, &mut all);
     super::excess::note_known(run, &mut all);
     all
 }
@@ -136,10 +140,11 @@ fn assess(run: &Run<'_>, id: &str, instances: Vec<ResourceId>) -> Service {
     let hosts: BTreeSet<NodeId> = instances.iter().filter_map(|it| serves_on(run, *it)).collect();
     let locks = if hosts.is_empty() { Vec::new() } else { super::storage::lock_holders(run, &instances) };
     let is_locked = !locks.is_empty();
+    let replication = Replication::of(run, &instances);
     let (state, mut obstacles) = match hosts.is_empty() {
         true => when_down(run, &instances),
         false if is_locked => (State::Down, locks.into_iter().map(here).collect()),
-        false => when_up(run, &instances),
+        false => when_up(run, &instances, replication.as_ref()),
     };
     run.facts.correct_for_waits(id, &mut obstacles);
     obstacles.sort();
@@ -164,6 +169,7 @@ fn assess(run: &Run<'_>, id: &str, instances: Vec<ResourceId>) -> Service {
                 .filter(|it| serves_on(run, **it).is_some())
                 .all(|it| in_maintenance(run, *it)),
         excess: None,
+        replication,
         database: super::database::Database::of_instances(run, &instances),
         instances,
     }
@@ -174,7 +180,7 @@ fn in_maintenance(run: &Run<'_>, instance: ResourceId) -> bool {
         || run.working[instance.index()].is_some_and(|(node, _)| run.model.nodes[node].maintenance)
 }
 
-fn needs_promotion(model: &Model, instance: ResourceId) -> bool {
+pub(super) fn needs_promotion(model: &Model, instance: ResourceId) -> bool {
     let settings = promotable_around(model, instance).and_then(|it| model.resources[it].clone_settings());
     settings.is_some_and(|it| it.promoted_max > 0)
 }
@@ -197,7 +203,7 @@ pub(super) fn will_serve(model: &Model, instance: ResourceId) -> bool {
         && (!needs_promotion(model, instance) || model.resources[instance].next_role == Role::Promoted)
 }
 
-fn when_up(run: &Run<'_>, instances: &[ResourceId]) -> (State, Vec<Obstacle>) {
+fn when_up(run: &Run<'_>, instances: &[ResourceId], data: Option<&Replication>) -> (State, Vec<Obstacle>) {
     let missing = instances.iter().filter(|it| run.falls_short(**it)).map(|it| run.obstacles(*it));
     let mut obstacles: Vec<Obstacle> = missing.filter(|it| !is_disabled(it)).flatten().collect();
     obstacles.retain(|it| !it.cause.is_requested());
@@ -207,7 +213,7 @@ fn when_up(run: &Run<'_>, instances: &[ResourceId]) -> (State, Vec<Obstacle>) {
     obstacles.extend(failed.flat_map(|it| Search::new(run).recovery(*it)).map(here));
     // standbys that were all stopped on purpose only affect the readiness to fail over
     if !obstacles.is_empty() || instances.iter().filter(|it| run.working[it.index()].is_some()).count() > 1 {
-        obstacles.extend(super::standby::missing(run, instances).map(here));
+        obstacles.extend(data.and_then(|it| it.no_standby.clone()).map(here));
     }
     (if obstacles.is_empty() { State::Up } else { State::Degraded }, obstacles)
 }

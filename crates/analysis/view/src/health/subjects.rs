@@ -150,6 +150,12 @@ impl Subjects {
     }
 }
 
+/// The cluster nodes that its own permanent constraints allow.
+pub(super) fn permanent_hosts(model: &Model, id: ResourceId) -> BTreeSet<NodeId> {
+    let members = model.nodes.iter().filter(|(_, it)| !it.is_pacemaker_remote()).map(|(node, _)| node);
+    own_hosts(model, id, &Vec::from_iter(members), &|it| guard::is_permanent(model, it))
+}
+
 fn own_hosts(
     model: &Model,
     id: ResourceId,

@@ -16,7 +16,7 @@ pub fn json(status: &Status, health: &Health) -> Value {
     let complaint = |it: &Complaint| json!({ "cause": "complaint", "node": it.node, "text": it.text, "resources": [], "command": Remedy::ShowWarnings.command(manager), "risk": Risk::Safe });
     let problems: Vec<Value> =
         findings(&health.problems).into_iter().chain(health.facts.complaints.iter().map(complaint)).collect();
-    json!({
+    let mut all = json!({
         "verdict": health.verdict(),
         "well": health.problem_count() == 0,
         "level": health.level().name(),
@@ -33,7 +33,11 @@ pub fn json(status: &Status, health: &Health) -> Value {
         "dc": status.dc.as_ref().map(|dc| &dc.name),
         "nodes": status.nodes.iter().map(node).collect::<Vec<Value>>(),
         "resources": primitives(status).into_iter().map(|it| primitive(it, health)).collect::<Vec<Value>>(),
-    })
+    });
+    if !health.disks.is_empty() {
+        all["disks"] = json!(health.disks);
+    }
+    all
 }
 
 /// It has the fields of its cause too, as an obstacle does.
@@ -84,6 +88,9 @@ fn service(it: &Service, health: &Health) -> Value {
     });
     if health.untried.contains(&it.id) {
         value["untried"] = true.into();
+    }
+    if let Some(data) = &it.replication {
+        value["replication"] = data.json();
     }
     if let Some(database) = &it.database {
         value["database"] = database.json();

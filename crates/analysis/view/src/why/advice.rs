@@ -54,6 +54,7 @@ impl Cause {
         }
         match (self, self.remedy()) {
             _ if self.issue_kind() == Some(api::IssueKind::Stale) => Risk::Safe,
+            (Cause::StaleCopy { trouble: super::CopyTrouble::SplitBrain, .. }, _) => Risk::DataLoss,
             (Cause::Database { trouble: super::DatabaseTrouble::NoMajority, .. }, _) => Risk::DataLoss,
             (
                 Cause::Fencing {
@@ -112,7 +113,10 @@ impl Cause {
             Cause::QuorumUnknown => "run 'systole survive' to check this with corosync.conf".to_owned(),
             Cause::Waiting { advice, .. } => advice.clone(),
             Cause::Host { node, issue } => format!("on {node}: {}", crate::plain::plain(&issue.fix)),
-            Cause::Database { fix, .. } | Cause::Misconfigured { fix, .. } => crate::plain::plain(fix).into_owned(),
+            Cause::Database { fix, .. }
+            | Cause::StaleCopy { fix, .. }
+            | Cause::FrozenWrites { fix, .. }
+            | Cause::Misconfigured { fix, .. } => crate::plain::plain(fix).into_owned(),
             Cause::Bound { resource, .. } => format!(
                 "nothing to do if {resource} belongs to that host. Otherwise prepare another host first, and then change the constraints"
             ),
@@ -127,11 +131,6 @@ impl Cause {
                 format!("{}{start}", api::vital_signs::QUORUM_DEVICE_FIX)
             }
             Cause::PromotedLater { .. } => "test the failover with a standby of the active node".to_owned(),
-            Cause::StaleCopy { node, .. } => {
-                format!(
-                    "check the disk and the resync with 'drbdadm status' on {node} (docs/guides/drbd-nfs.md)"
-                )
-            }
             Cause::NoNode { .. } => {
                 "change these constraints, or move the resources that they name, so that one node satisfies all of them".to_owned()
             }
@@ -162,7 +161,7 @@ impl Cause {
             Cause::Banned { guard: Some(Guard::Drbd { current }), node, .. } => format!(
                 "promoting this copy can lose data, so leave the constraint in place. DRBD lifts it by itself after the \
                  resync, which needs {}, {node} and the replication link to be up. If 'drbdadm cstate all' says StandAlone, \
-                 no resync will come before the split brain is repaired (docs/guides/drbd-nfs.md)",
+                 no resync will come before the split brain is repaired (docs/operate/disks.md)",
                 list(current)
             ),
             Cause::Banned { promoted: true, guard: Some(Guard::Attributes { .. }), .. } => {

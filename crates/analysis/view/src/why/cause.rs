@@ -3,6 +3,7 @@
 
 use serde::Serialize;
 
+use super::copy_trouble::CopyTrouble;
 use super::facts::{FenceTrouble, FencingLoop};
 use super::guard::Guard;
 use super::remedy::Remedy;
@@ -243,8 +244,28 @@ pub enum Cause {
     Stale { node: String, seconds: u64 },
     /// A fencing of a node that counts as healthy is pending.
     BeingFenced { node: String },
-    /// A DRBD replica has no disk, or no current data.
-    StaleCopy { resource: String, node: String },
+    /// A copy of a replicated disk lacks current data.
+    StaleCopy {
+        resource: String,
+        node: String,
+        trouble: CopyTrouble,
+        #[serde(skip)]
+        text: String,
+        /// What follows `text` in a whole sentence.
+        #[serde(skip)]
+        details: String,
+        #[serde(skip)]
+        fix: String,
+    },
+    /// The primary of a replicated disk confirms no write.
+    FrozenWrites {
+        resource: String,
+        node: String,
+        #[serde(skip)]
+        text: String,
+        #[serde(skip)]
+        fix: String,
+    },
     /// After a failover the resource would be started first, and only then does its agent choose one to promote.
     PromotedLater { resource: String },
 }
@@ -425,6 +446,7 @@ impl Cause {
             | Cause::Silent { .. }
             | Cause::Stale { .. }
             | Cause::StaleCopy { .. }
+            | Cause::FrozenWrites { .. }
             | Cause::PromotedLater { .. }
             | Cause::Misconfigured { .. }
             | Cause::NoNode { .. }

@@ -1,6 +1,6 @@
 //! How causes are classified.
 
-use super::{Cause, DatabaseTrouble, FenceTrouble, Guard, NodeTrouble};
+use super::{Cause, CopyTrouble, DatabaseTrouble, FenceTrouble, Guard, NodeTrouble};
 
 impl Cause {
     /// An administrator asked for it.
@@ -75,6 +75,7 @@ impl Cause {
             | Cause::FencingLoop { .. }
             | Cause::RunsTwice { .. }
             | Cause::StaleCopy { .. }
+            | Cause::FrozenWrites { .. }
             | Cause::OrderCycle { .. }
             | Cause::Misconfigured { .. }
             | Cause::NoFenceDevice { .. }
@@ -103,6 +104,11 @@ impl Cause {
                 | Cause::PromotedLater { .. }
         ) || self.impact().is_some_and(|it| it < api::Impact::Failed)
             || self.issue_kind() == Some(api::IssueKind::Stale)
+    }
+
+    /// Of a copy of a replicated disk.
+    pub fn copy_trouble(&self) -> Option<CopyTrouble> {
+        if let Cause::StaleCopy { trouble, .. } = self { Some(*trouble) } else { None }
     }
 
     /// Of an issue that a host has found.
@@ -157,6 +163,7 @@ impl Cause {
             | Cause::Detour { node }
             | Cause::Probing { node }
             | Cause::Database { node, .. }
+            | Cause::FrozenWrites { node, .. }
             | Cause::StaleCopy { node, .. } => Some(node),
             _ => self.node(),
         }

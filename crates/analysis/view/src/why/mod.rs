@@ -8,6 +8,7 @@
 mod advice;
 mod cause;
 mod change;
+mod copy_trouble;
 mod cuts;
 mod edit;
 mod explain;
@@ -28,6 +29,7 @@ mod words;
 pub(crate) use self::change::mark_fenced;
 pub use advice::Risk;
 pub use cause::{Cause, DatabaseTrouble, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
+pub use copy_trouble::CopyTrouble;
 pub use facts::{ClusterWait, Complaint, Facts, FenceTrouble, FencingLoop, Unproven};
 pub use guard::Guard;
 pub use json::{
@@ -164,8 +166,8 @@ pub(crate) fn answer(run: &mut Run<'_>, id: &str, node: Option<&str>) -> Option<
         let wait = waits.get(&part.name).filter(|_| !part.actions.is_empty());
         part.remarks.extend(wait.map(|it| format!("waits for {it}, which is still running")));
         let is_replica = scheduler::state::resource_by_id(&run.model, &part.id)
-            .filter(|it| crate::health::database::Database::of_leaf(run, *it).is_none())
-            .is_some_and(|it| search::promotable_around(&run.model, it).is_some());
+            .and_then(|it| crate::health::replication::Replication::of_leaf(run, it))
+            .is_some_and(|it| !it.repairs_itself());
         let cautions =
             Vec::from_iter(part.obstacles.iter().filter_map(|it| facts.caution(&it.cause, is_replica)));
         part.prospect = if cautions.is_empty() { tried.of(run, part) } else { None };

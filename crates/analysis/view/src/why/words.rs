@@ -84,6 +84,7 @@ fn cause(it: &Cause) -> String {
         | Cause::Waiting { .. }
         | Cause::Host { .. }
         | Cause::Database { .. }
+        | Cause::FrozenWrites { .. }
         | Cause::Misconfigured { .. }
         | Cause::FenceRace
         | Cause::Probing { .. }
@@ -102,10 +103,8 @@ fn cause(it: &Cause) -> String {
         }
         Cause::Silent { node } => format!("{node} is silent: no packet comes from it, and it may be lost"),
         Cause::Stale { node, seconds } => api::StaleView::new(node, *seconds).text,
-        Cause::StaleCopy { resource, node } => {
-            format!(
-                "{resource} has no disk or no current data on {node}, says its promotion score: one copy fewer is left"
-            )
+        Cause::StaleCopy { text, details, .. } => {
+            crate::plain::plain(&format!("{text}{details}")).into_owned()
         }
         Cause::PromotedLater { resource } => {
             format!(
@@ -348,7 +347,6 @@ fn short(it: &Cause) -> String {
         Cause::Silent { node } => format!("{node} is silent"),
         Cause::BeingFenced { node } => format!("a fencing of {node} is pending"),
         Cause::Stale { node, .. } => format!("the view of {node} is stale"),
-        Cause::StaleCopy { node, .. } => format!("no current DRBD data on {node}"),
         Cause::PromotedLater { resource } => format!("the promotion of {resource} depends on its agent"),
         Cause::TargetRole { role, .. } if role == "Stopped" => "disabled".to_owned(),
         Cause::TargetRole { role, .. } => format!("target-role {role}"),
@@ -408,9 +406,10 @@ fn short(it: &Cause) -> String {
         Cause::Unrunnable { waits_for: Some(first), .. } => format!("waits for the {first}"),
         Cause::Unrunnable { action, .. } => format!("the {action} cannot run"),
         Cause::NoStandby { .. } => "no standby in sync, commits may be blocked".to_owned(),
-        Cause::Database { text, .. } | Cause::Misconfigured { text, .. } => {
-            crate::plain::plain(text).into_owned()
-        }
+        Cause::Database { text, .. }
+        | Cause::StaleCopy { text, .. }
+        | Cause::FrozenWrites { text, .. }
+        | Cause::Misconfigured { text, .. } => crate::plain::plain(text).into_owned(),
         Cause::NoOtherNode => "no other node can take over".to_owned(),
         Cause::NotAssessed => "the cluster is too large to check the loss of every host".to_owned(),
         Cause::Unsupported { feature_set } => format!("unsupported feature set {feature_set}"),

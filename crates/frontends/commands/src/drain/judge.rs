@@ -7,6 +7,7 @@ use cib::options::NoQuorumPolicy;
 use cib::value::Role;
 use view::health::effects::{Effects, OnDrain};
 use view::health::hosts::Table;
+use view::health::replication::Kind;
 use view::preview::{Preview, Trial};
 
 use super::mark::{self, Mark};
@@ -128,17 +129,27 @@ fn no_place(id: &str, preview: &Preview) -> String {
 /// A replicated service keeps two current copies, or one if it never has more than two.
 fn of_replicas(now: &Snapshot, node: &str, reasons: &mut Vec<String>, warnings: &mut Vec<String>) {
     let out = mark::drained(&now.configuration);
-    for it in now.survey.services.iter().filter(|it| it.service.promotable && it.service.is_up()) {
+    reasons.extend(now.survey.disks().filter_map(|it| it.frozen.as_ref()).map(|it| it.sentence()));
+    for it in now.survey.services.iter().filter(|it| it.service.is_up()) {
+        let Some(data) = &it.service.replication else { continue };
         let current = || it.running.iter().filter(|it| it.in_sync != Some(false));
         let others = current().filter(|it| it.host != node && !out.contains(&it.host)).count();
         let id = &it.service.id;
-        let needed = it.service.database.as_ref().map_or(2, |it| it.majority());
+        let known = data.members.iter().filter(|it| it.node != node).find_map(|it| it.problem.as_ref());
         match (current().any(|it| it.host == node), others) {
-            (true, _) if others < it.possible.saturating_sub(1).min(needed) => reasons.push(format!(
-                "a replica of {id} on another node is stopped or not in sync: bring it back first ('systole why {id}')"
-            )),
-            (true, 1) if it.service.database.is_some() => {
+            (true, _) if others < it.possible.saturating_sub(1).min(data.needed) => {
+                reasons.push(match known.filter(|_| data.kind == Kind::Disk) {
+                    Some(cause) => format!("{} ('systole why {id}')", cause.sentence()),
+                    None => format!(
+                        "a replica of {id} on another node is stopped or not in sync: bring it back first ('systole why {id}')"
+                    ),
+                });
+            }
+            (true, 1) if data.kind == Kind::Database => {
                 warnings.push(format!("the commits of {id} have only one copy while {node} is out"));
+            }
+            (true, 1) if data.kind == Kind::Disk => {
+                warnings.push(format!("{id} has only one copy while {node} is out"));
             }
             (true, 1) => warnings.push(format!(
                 "{id} has no replica while {node} is out; with synchronous replication, commits wait for that long"

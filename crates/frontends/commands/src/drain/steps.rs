@@ -9,6 +9,7 @@ use api::CheckAction;
 use change::Configuration;
 use view::health::copies::Copies;
 use view::health::hosts::Table;
+use view::health::replication::{Kind, Replication};
 
 use super::judge::{self, Hosts, Verdict};
 use super::mark::{self, Counts, Mark};
@@ -72,6 +73,17 @@ pub fn verify(watch: &mut Watch<'_>, action: CheckAction) -> Result<(Snapshot, T
     Ok((watch.idle()?, table))
 }
 
+/// Waits until no replicated disk is being resynchronised, unless that copy is on the node `ignored`.
+pub fn await_resync(watch: &mut Watch<'_>, ignored: Option<&str>) -> Result<(), Problem> {
+    watch.until(|now| Ok(now.survey.disks().find_map(|it| resync(it, ignored)))).map(drop)
+}
+
+fn resync(data: &Replication, ignored: Option<&str>) -> Option<String> {
+    let copy = data.resyncing().find(|it| Some(&*it.node) != ignored)?;
+    let progress = copy.progress.map(|it| format!(" ({it} %)")).unwrap_or_default();
+    Some(format!("the resynchronisation of {} on {}{progress}", data.id, copy.node))
+}
+
 pub fn judge(
     watch: &mut Watch<'_>,
     now: &Snapshot,
@@ -92,6 +104,7 @@ pub fn drain(
 ) -> Result<(), Problem> {
     let mut before = watch.idle()?;
     if !mark::drained(&before.configuration).iter().any(|it| it == node) {
+        await_resync(watch, Some(node))?;
         let (now, table) = verify(watch, CheckAction::Agents)?;
         let hosts = Hosts { table: &table, allow_differences };
         let trial = crate::trial::of_cluster(watch.session.client()?, now.configuration.document.clone())?;
@@ -254,6 +267,15 @@ pub fn undrain(watch: &mut Watch<'_>, node: &str, allow_differences: bool) -> Re
     edit(watch, |it| mark.remove(it, node))
 }
 
+/// What to wait for while a replica is not in sync.
+fn lagging(copies: &Copies) -> String {
+    let disk = copies.service.replication.as_ref().filter(|it| it.kind == Kind::Disk);
+    disk.and_then(|it| resync(it, None)).unwrap_or_else(|| {
+        let problem = disk.and_then(|it| it.against_failover.first()).map(|it| format!(" ({})", it.short()));
+        format!("the replicas of {} to be in sync{}", copies.service.id, problem.unwrap_or_default())
+    })
+}
+
 fn is_replica_on(it: &Copies, node: &str) -> bool {
     it.service.promotable && it.running.iter().any(|it| it.host == node && !it.promoted)
 }
@@ -274,7 +296,7 @@ pub fn shortfall(now: &Snapshot, mark: &Mark, node: &str) -> (Option<String>, Op
             missing.get_or_insert_with(|| format!("{id} to run as before ('systole why {id}')"));
         }
         if lacks(had.1, has.1) || lacks(had.2, has.2) {
-            behind.get_or_insert_with(|| format!("the replicas of {id} to be in sync"));
+            behind.get_or_insert_with(|| lagging(it));
         }
     }
     (missing, behind)

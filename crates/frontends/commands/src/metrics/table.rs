@@ -50,6 +50,38 @@ pub const METRICS: &[(&str, &[&str], &str)] = &[
         &["service", "state"],
         "1 for what happens to a commit on the primary: replicated, one-copy, blocked, or unsafe if some may lack a second copy.",
     ),
+    (
+        "disk_copy",
+        &["service", "node", "state"],
+        "1 for the state of a DRBD resource's copy: primary, up-to-date, resyncing, disconnected, standalone, split-brain, no-disk, waiting, outdated, not-current, stopped, offline or unknown.",
+    ),
+    (
+        "disk_current_copies",
+        &["service"],
+        "Number of copies of a DRBD resource that have all data. Absent while the state of one is unknown.",
+    ),
+    (
+        "disk_lag_bytes",
+        &["service", "node"],
+        "How much a DRBD copy lacks, rounded down to a power of two. Less than 1 MiB is 0.",
+    ),
+    (
+        "disk_resync_ratio",
+        &["service", "node"],
+        "The part of a DRBD copy that is in sync, while it is resynchronised.",
+    ),
+    ("disk_writes_frozen", &["service"], "1 if the primary of a DRBD resource has suspended writes."),
+    (
+        "disk_size_bytes",
+        &["service"],
+        "The size of a mounted file system, without the blocks that are reserved for root.",
+    ),
+    ("disk_used_ratio", &["service", "unit"], "The used part of a mounted file system, in bytes or inodes."),
+    (
+        "disk_visible",
+        &["service", "node"],
+        "1 if a node sees all disks of the shared volume group below a file system.",
+    ),
     ("host_checked_seconds", &["node"], "Unix time of a host's last checks."),
     ("risks", &[], "Number of risks, as in systole status: mostly what the host checks have found."),
     ("interlock_refusals", &[], "Number of operations that the interlock refuses."),

@@ -1,5 +1,6 @@
 //! The assessment of `status`, in the terms in which `systole notify` decides on its messages.
 
+mod disks;
 mod story;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -143,6 +144,7 @@ impl Local {
         let databases = health.services.iter().filter_map(|it| it.database.as_ref());
         let services = services
             .chain(databases.map(archiving))
+            .chain(disks::tasks(&health))
             .chain([syncing(live), rolling(roll.as_ref(), live)])
             .collect();
         View { services, nodes }
@@ -213,9 +215,8 @@ fn is_passing(cause: &Cause) -> bool {
         cause,
         Cause::Database { trouble: NoMajority | Blocked | NoTakeover | Repair, .. }
             | Cause::NoPromotionScore { .. }
-            | Cause::StaleCopy { .. }
             | Cause::Banned { guard: Some(Guard::Drbd { .. }), .. }
-    )
+    ) || cause.copy_trouble().is_some_and(|it| !it.needs_administrator())
 }
 
 impl Scene<'_> {
@@ -225,6 +226,9 @@ impl Scene<'_> {
         let kind = match &root.cause {
             Some(cause) if cause.is_failure() => FAILURE.to_owned(),
             Some(Cause::Host { issue, .. }) => format!("{} {node}", issue.kind),
+            Some(Cause::StaleCopy { trouble, .. }) if trouble.needs_administrator() => {
+                format!("{} {node}", trouble.name())
+            }
             _ => format!("node {node}"),
         };
         let others = if problem.also_on.is_empty() || problem.names_its_nodes() {

@@ -135,6 +135,9 @@ fn begin(watch: &mut Watch<'_>, arguments: &Arguments, node: String) -> Result<(
         ..Roll::default()
     };
     let action = if arguments.options.dry_run { CheckAction::Passive } else { CheckAction::Agents };
+    if !arguments.options.dry_run {
+        crate::drain::steps::await_resync(watch, None).map_err(|it| it.followed_by("Nothing was done."))?;
+    }
     let expected = plan::make(watch, &mut roll, &arguments.nodes, action)
         .map_err(|it| it.followed_by("Nothing was done."))?;
     let text = plan::text(&roll, &expected);

@@ -5,7 +5,6 @@ use change::Configuration;
 use commands::roll::{Roll, Visit};
 use commands::watch::{Snapshot, Watch};
 use commands::{Problem, exit};
-use postgresql_types::{PRIMARY_SCORE, STANDBY_SCORE};
 use serde_json::{Value, json};
 use view::preview::{self, Preview, Trial};
 
@@ -87,13 +86,13 @@ pub fn make(
     Ok(expected)
 }
 
-/// The PostgreSQL agent gives the highest score to whichever copy is the primary, so a switchover is not followed by a move back.
+/// An agent may give the highest score to whichever copy is the primary, so a switchover is not followed by a move back.
 fn rescore(now: &mut Snapshot) {
     let survey = Snapshot::with(now.live.clone(), now.configuration.clone()).survey;
-    for database in survey.services.iter().filter_map(|it| it.service.database.as_ref()) {
-        for member in &database.members {
-            let score = if member.is_primary() { PRIMARY_SCORE } else { STANDBY_SCORE }.to_string();
-            let name = format!("master-{}", database.id);
+    for data in survey.services.iter().filter_map(|it| it.service.replication.as_ref()) {
+        for (member, score) in data.members.iter().filter_map(|it| Some((it, it.score_of_role?.to_string())))
+        {
+            let name = format!("master-{}", data.id);
             view::simulation::set_transient(&mut now.configuration.document, &member.node, &name, &score);
         }
     }

@@ -32,6 +32,8 @@ pub(super) fn verify(arguments: &Arguments) -> Result<bool, Problem> {
         id: it.id,
         definition: it.definition,
         issues: it.issues,
+        // only a daemon follows the state of disks
+        disk: it.disk.map(|_| api::DiskReport::default()),
         ..ResourceChecks::default()
     };
     let resources = output.resources.into_iter().map(resource).collect();

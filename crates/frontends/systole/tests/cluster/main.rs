@@ -8,6 +8,7 @@ mod agents;
 mod by_hand;
 mod changes;
 mod demo;
+mod disks;
 mod fast_detection;
 mod fencing;
 mod front_ends;

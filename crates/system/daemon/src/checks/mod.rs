@@ -4,6 +4,7 @@ mod calls;
 mod changed_files;
 mod child;
 mod directories;
+mod disks;
 pub(crate) mod fence_devices;
 mod notifications;
 mod record;
@@ -28,6 +29,7 @@ use crate::alerts::Alerts;
 use crate::api::Context;
 use crate::units::Units;
 use child::Child;
+use disks::Disks;
 use record::Past;
 pub(crate) use record::Record;
 pub(crate) use validation::TIMEOUT as VALIDATION_TIMEOUT;
@@ -59,6 +61,7 @@ struct Checker {
     record: Arc<Record>,
     units: Arc<Units>,
     vitals: Arc<Vitals>,
+    disks: Arc<Disks>,
     child: Child,
     tests: changed_files::Tests,
     /// Until the cluster has one.
@@ -97,11 +100,13 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
     tokio::spawn(tested_starts::watch(context.clone(), record.clone()));
     tokio::spawn(units.clone().serve(context.clone(), dues.clone()));
     let vitals = Vitals::start(&context);
+    let disks = Disks::start();
     let mut checker = Checker {
         context,
         record: record.clone(),
         units: units.clone(),
         vitals: vitals.clone(),
+        disks: disks.clone(),
         child: Child::default(),
         tests: changed_files::Tests::default(),
         own_key: format!("{:020}-{}", record::now(), crate::setup::uuid()),
@@ -123,6 +128,7 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, units: Arc<Unit
             changed = dues.changed() => if changed.is_err() { return },
             () = units.changed.notified() => {}
             () = vitals.changed.notified() => {}
+            () = disks.changed.notified() => {}
             // a recovery goes first
             () = record.changed.notified() => drop(timeout(Duration::from_secs(2), ask(&checker.context, Request::WaitSettled)).await),
             () = sleep_until(checker.next_round.clamp(Instant::now() + Duration::from_secs(1), Instant::now() + TICK)) => {}
@@ -214,7 +220,7 @@ impl Checker {
             }
         }
         if needs_round {
-            self.vitals.update().await;
+            tokio::join!(self.vitals.update(), self.disks.update());
         }
         for order in orders {
             self.obey(due, order).await;
@@ -271,6 +277,9 @@ impl Checker {
         self.next_round = Instant::now() + if is_complete { PERIOD } else { self.retry };
         self.retry = if is_complete { RETRY } else { (self.retry * 2).min(PERIOD) };
         output.iter().for_each(|it| self.vitals.set_resources(&it.resources));
+        if output.as_ref().is_ok_and(|it| self.disks.set_resources(&it.resources)) {
+            self.disks.update().await;
+        }
         // a check that hangs is no repair
         self.record
             .with(|past| output.iter().filter(|_| is_complete).for_each(|it| past.compare(&it.resources)));
@@ -405,6 +414,7 @@ impl Checker {
             resources.push(it);
         }
         strays::add_to(&mut resources, &self.output.resources, &self.record).await;
+        self.disks.add_to(&mut resources);
         let mut issues = [self.output.issues.clone(), self.dead_links()].concat();
         let reported = BTreeSet::from_iter(issues.iter().map(|it| it.subject.clone()));
         let is_news = |it: &HostIssue| {

@@ -53,7 +53,7 @@ impl Search<'_, '_> {
             is_recent || it.failed && failed.resource == leaf || failed.entry.operation() == Some("promote")
         };
         let all = self.model.state.failed.iter().filter(|failed| self.is_of(failed, leaf)).filter(is_current);
-        let all = all.filter(|failed| !crate::health::database::is_refusal(failed.entry));
+        let all = all.filter(|failed| !crate::health::replication::is_refusal(failed.entry));
         let latest: BTreeMap<NodeId, &HistoryEntry> = all.map(|failed| (failed.node, failed.entry)).collect();
         let cause = |(node, entry): (NodeId, &HistoryEntry)| Cause::Recovering {
             resource: it.configured_id.to_string(),

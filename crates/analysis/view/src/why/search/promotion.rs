@@ -205,8 +205,8 @@ impl Search<'_, '_> {
     }
 
     fn no_score(&self, leaf: ResourceId, node: NodeId) -> Cause {
-        let database = crate::health::database::Database::of_leaf(self.run, leaf);
-        if let Some(reported) = database.and_then(|it| it.unfit(&self.node_name(node))) {
+        let data = crate::health::replication::Replication::of_leaf(self.run, leaf);
+        if let Some(reported) = data.and_then(|it| it.member(&self.node_name(node))?.unfit.clone()) {
             return reported;
         }
         let score = promotion_score(self.model, leaf, node).map(|(_, score)| score.value());

@@ -104,6 +104,8 @@ const MANNERS: &[Manner] = &[
         ..PLAIN
     },
     Manner { page: "docs/guides/service.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    // its commands need DRBD
+    Manner { page: "docs/operate/disks.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
     Manner {
         page: "docs/operate/storage-checks.md",
         begins: "[71]",
