@@ -205,3 +205,39 @@ fn a_safeguard_gets_an_explanation_and_no_button() {
         assert!(it.offer.is_none() && it.command.is_none() && it.explanation.is_some(), "{it:?}");
     }
 }
+
+#[test]
+fn the_first_row_of_a_database_has_its_address_and_the_page_has_its_copies() {
+    let cib = include_str!("../../../../dev/test-data/reference/database-pair-port-blocked.xml");
+    let page = json!(crate::pages::overview::overview(&scene(xml::Document::parse(cib).unwrap()), None, 0));
+    let row = page["rows"].as_array().unwrap().iter().find(|it| it["name"] == "postgresql").unwrap();
+    assert_eq!(row["addresses"].as_array().unwrap().len(), 1, "{row}");
+    let store = &page["stores"][0];
+    assert_eq!(store["summary"], json!(["bad", "writes wait"]), "{store}");
+    assert_eq!([&store["copies"][0]["text"], &store["copies"][1]["text"]], ["primary", "not streaming"]);
+}
+
+#[test]
+fn a_disk_shows_its_progress_and_is_not_verified_without_reports() {
+    let cib = include_str!("../../../../dev/test-data/reference/drbd-healthy.xml");
+    let store = |hosts: Value| {
+        let document = xml::Document::parse(cib).unwrap();
+        let mut picture =
+            Picture::new(document, None, Arc::default(), Default::default(), Default::default());
+        let facts = view::why::Facts { hosts: serde_json::from_value(hosts).unwrap(), ..Default::default() };
+        picture.health = view::health::assess(&picture.cib, picture.now, &facts);
+        json!(crate::pages::stores::all(&Scene::saved(Arc::new(picture))))[0].clone()
+    };
+    assert_eq!(store(Value::Null)["summary"], json!(["notable", "not verified"]));
+    let drbd = json!({ "disk": "UpToDate", "connection": "Connected", "replication": "SyncSource", "in_sync_percent": 42 });
+    let space = json!({ "size_bytes": 20_u64 << 30, "used_percent": 93 });
+    let resources = json!([{ "id": "disk", "disk": { "drbd": drbd } }, { "id": "nfs-files", "disk": { "space": space } }]);
+    let store = store(json!({ "hosts": [{ "node": "node1", "resources": resources }] }));
+    assert_eq!(store["summary"], json!(["bad", "one copy only"]), "{store}");
+    assert_eq!(
+        store["copies"][1],
+        json!({ "node": "node2", "tone": "notable", "text": "resynchronising, 42 %", "progress": 42 })
+    );
+    assert_eq!(store["file_systems"][0]["text"], "93 % of 20.0 GiB used");
+    assert!(store["resources"].as_array().unwrap().contains(&json!("nfs-group")), "{store}");
+}

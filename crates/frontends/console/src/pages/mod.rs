@@ -17,6 +17,7 @@ pub mod resource;
 pub mod rows;
 pub mod rules;
 pub mod settings;
+pub mod stores;
 pub mod versions;
 pub mod why;
 pub mod wizards;

@@ -14,6 +14,7 @@ use super::notices::{self, Line, Notice};
 use super::objects::{Object, objects};
 use super::progress::{Progress, progress};
 use super::rows::{Mark, Row, Tone, by_service, rows};
+use super::stores::{self, Store};
 use crate::picture::Scene;
 
 /// Lines of the journal that a page keeps, to show them if the manager stops answering.
@@ -50,6 +51,7 @@ pub struct Overview {
     pub notices: Vec<Notice>,
     nodes: Vec<Node>,
     rows: Vec<Row>,
+    stores: Vec<Store>,
     objects: Vec<Object>,
     /// Id, and whether it is granted.
     tickets: Vec<(String, bool)>,
@@ -117,6 +119,7 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         notices: notices::failures(scene),
         nodes: scene.status.nodes.iter().map(node).collect(),
         rows,
+        stores: stores::all(scene),
         objects: objects(scene),
         tickets: scene.status.tickets.iter().map(|it| (it.id.clone(), it.granted)).collect(),
         progress: live.and_then(|_| progress(&scene.events, &scene.shown)),
@@ -160,6 +163,9 @@ fn add_health(row: &mut Row, scene: &Scene) {
             // it runs, but serves nobody
             row.tone = Tone::Bad;
             row.note = service.obstacles.first().map(|it| scene.mask.text(&it.short()));
+        } else if let Some(fault) = service.replication.iter().flat_map(|it| &it.faults).next() {
+            row.tone = Tone::Bad;
+            row.note.get_or_insert_with(|| scene.mask.text(&fault.short()));
         } else if health.risks.iter().any(|it| {
             it.cause.issue_kind() == Some(api::IssueKind::SecondCopy) && it.resources.contains(&service.id)
         }) {
@@ -230,6 +236,9 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
         }
         _ if rows.iter().any(|row| row.tone == Tone::Notable) => {
             (Tone::Notable, "No problems; some resources are disabled, unmanaged or pending.")
+        }
+        _ if health.risks.iter().any(|it| it.cause.issue_kind() == Some(api::IssueKind::DiskSpace)) => {
+            (Tone::Notable, "All services are running, but a disk is nearly full.")
         }
         _ if !health.risks.is_empty() => {
             (Tone::Notable, "All services are running, but a failover is at risk.")

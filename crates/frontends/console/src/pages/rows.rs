@@ -51,6 +51,21 @@ pub struct Row {
     pub marks: BTreeMap<usize, Mark>,
 }
 
+impl Row {
+    /// A service is as well, and as ready to fail over, as the worst of its parts.
+    fn take_over(&mut self, part: &Row) {
+        let rank = |it: &Row| {
+            ["ready", "unknown", "blocked"]
+                .iter()
+                .position(|name| it.failover.as_ref().is_some_and(|it| it.0 == *name))
+        };
+        if self.failover.is_some() && rank(part) > rank(self) {
+            self.failover.clone_from(&part.failover);
+        }
+        self.tone = self.tone.max(part.tone);
+    }
+}
+
 /// All resources that people configured, parts below what they belong to.
 pub fn rows(status: &Status) -> Vec<Row> {
     let table = Table {
@@ -64,7 +79,8 @@ pub fn rows(status: &Status) -> Vec<Row> {
     rows
 }
 
-/// Names the services, and moves the address of a database and the ping of a gateway below their service.
+/// Names the services, and moves the address of a database and the ping of a gateway below their service. The first row
+/// of a service speaks for all its parts, which the overview shows only on request.
 pub fn by_service(rows: Vec<Row>, services: &Services) -> Vec<Row> {
     let mut families: Vec<Vec<Row>> = Vec::new();
     for row in rows {
@@ -82,11 +98,14 @@ pub fn by_service(rows: Vec<Row>, services: &Services) -> Vec<Row> {
             continue;
         };
         if !services.is_gateway(&family[0].id) {
-            service[0].tone = service[0].tone.max(family[0].tone);
+            service[0].take_over(&family[0]);
         }
         service.extend(family.into_iter().map(|it| Row { depth: it.depth + 1, ..it }));
     }
-    for first in own.iter_mut().map(|it| &mut it[0]) {
+    for (first, parts) in own.iter_mut().filter_map(|it| it.split_first_mut()) {
+        let troubled = parts.iter().find(|it| it.tone == first.tone && it.tone != Tone::Good);
+        let note = troubled.map(|it| format!("{}: {}", it.id, it.note.as_ref().unwrap_or(&it.state)));
+        first.note = first.note.take().or(note);
         first.name = Some(services.name(&first.id).to_owned()).filter(|it| *it != first.id);
     }
     own.concat()

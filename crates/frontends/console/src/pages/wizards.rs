@@ -11,8 +11,34 @@ pub struct Wizard {
     category: &'static str,
     title: &'static str,
     about: &'static str,
+    better_command: Option<Command>,
     fields: Vec<Field>,
     example: &'static [(&'static str, &'static str)],
+}
+
+/// A command that does a wizard's job better, because it also prepares the hosts. The console cannot run it: it needs root.
+#[derive(Serialize)]
+struct Command {
+    /// Such as `systole database add`.
+    name: &'static str,
+    example: &'static str,
+    reason: &'static str,
+}
+
+fn better_command(wizard: &str) -> Option<Command> {
+    match wizard {
+        "postgresql" | "postgresql-paf" => Some(Command {
+            name: "systole database add",
+            example: "systole database add postgresql --ip ADDRESS",
+            reason: "It sets up the replication, needs no shared disk, and repairs a standby by itself.",
+        }),
+        "mailto" => Some(Command {
+            name: "systole notify add",
+            example: "systole notify add ops@example.com",
+            reason: "It covers all services, and sends one message for each incident, with its cause and remedy.",
+        }),
+        _ => None,
+    }
 }
 
 pub fn all() -> Vec<Wizard> {
@@ -21,6 +47,7 @@ pub fn all() -> Vec<Wizard> {
         category: it.category.name(),
         title: it.title,
         about: it.about,
+        better_command: better_command(it.name),
         fields: it.parameters.iter().map(field).collect(),
         example: it.example,
     };

@@ -136,6 +136,8 @@ export async function begin() {
     shared.now = Date.now() + clockOffset;
     if (shared.trouble) void refresh();
   }, 1000);
+  // the progress of a copy and the use of a disk change without an event
+  setInterval(() => shared.live?.node && shared.live.stores.length && !shared.door && !document.hidden && void refresh(), 5000);
   const changed = (results: Outcome[] = []) => {
     shared.results = results;
     void refresh();

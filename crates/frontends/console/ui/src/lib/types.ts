@@ -39,6 +39,18 @@ export interface Row {
   marks: Record<string, Mark>;
 }
 
+/** A database or disk. */
+export interface Store {
+  id: string;
+  name: string;
+  kind: string;
+  /** The resources whose pages show it. */
+  resources: string[];
+  summary: [tone: Tone, text: string] | null;
+  copies: { node: string; tone: Tone; text: string; progress: number | null }[];
+  file_systems: { directory: string; used_percent: number; text: string; is_nearly_full: boolean }[];
+}
+
 export interface Node {
   name: string;
   state: string;
@@ -100,6 +112,7 @@ export interface Overview {
   notices: { time_ms: number; text: string }[];
   nodes: Node[];
   rows: Row[];
+  stores: Store[];
   objects: ConfiguredObject[];
   tickets: [id: string, granted: boolean][];
   progress: { plan: number; done: number; total: number; waiting: { what: string; since_ms: number; limit_ms: number | null }[] } | null;
@@ -330,6 +343,7 @@ export interface Wizard {
   category: string;
   title: string;
   about: string;
+  better_command: { name: string; example: string; reason: string } | null;
   fields: Field[];
   example: Pair[];
 }

@@ -7,7 +7,9 @@
   import Data from '../parts/Data.svelte';
 </script>
 
-{#snippet offer(href: string, title: string, about: string)}<a class="card" {href}><b>{title}</b><small>{about}</small></a>{/snippet}
+{#snippet offer(href: string, title: string, about: string, command?: string)}
+  <a class="card" {href}><b>{title}</b><small>{about}</small>{#if command}<small>Recommended instead: <code>{command}</code></small>{/if}</a>
+{/snippet}
 
 <div class="bar">
   <h1 class="grow">Add</h1>
@@ -26,7 +28,7 @@
     {#each new Set(wizards.map((it) => it.category)) as category}
       <h2>{category}</h2>
       <div class="offers">
-        {#each wizards.filter((it) => it.category === category) as it}{@render offer(linkTo('wizard', it.name), it.title, it.about.split(/(?<=\.) /)[0])}{/each}
+        {#each wizards.filter((it) => it.category === category) as it}{@render offer(linkTo('wizard', it.name), it.title, it.about.split(/(?<=\.) /)[0], it.better_command?.name)}{/each}
       </div>
     {/each}
   {/snippet}

@@ -23,4 +23,5 @@
       </li>
     {:else}<li class="quiet">No alerts. An alert runs a script when a node or resource changes state.</li>{/each}
   </ul>
+  <p class="quiet">For mail or chat messages, run <code>systole notify add ADDRESS</code> as root on a node instead. It sends one message for each incident, with its cause and remedy.</p>
 </Card>

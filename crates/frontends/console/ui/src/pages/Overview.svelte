@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { SvelteSet } from 'svelte/reactivity';
   import Choice from '../forms/Choice.svelte';
   import { linkTo, parameter } from '../lib/address.svelte';
   import { newestRows, nodeNames, shared, simulate } from '../lib/state.svelte';
@@ -8,6 +9,7 @@
   import Attentions from '../parts/Attentions.svelte';
   import Card from '../parts/Card.svelte';
   import Matrix from '../parts/Matrix.svelte';
+  import Stores from '../parts/Stores.svelte';
 
   /** With more resources, those that are fine are left out at first if any is not. */
   const FEW = 30;
@@ -15,7 +17,7 @@
   const nodes = $derived(cluster.nodes);
   const [filter, show, kind, tag, node] = ['filter', 'show', 'kind', 'tag', 'node'].map(parameter);
   const isDevice = ([row]: Row[]) => row.kind === 'fence device';
-  /** Each top-level resource with its members; fence devices last. */
+  /** Each service with its parts; fence devices last. */
   const families = $derived.by(() => {
     const all: Row[][] = [];
     for (const row of newestRows()) row.depth ? all.at(-1)!.push(row) : all.push([row]);
@@ -26,13 +28,18 @@
   const onlyTroubled = $derived(show.value ? show.value === 'attention' : families.length > FEW && troubled.length > 0 && !isFiltered);
   const tags = $derived(cluster.objects.filter((it) => it.kind === 'tag'));
   const tagged = $derived(tags.find((it) => it.id === tag.value)?.members.map((id) => cluster.objects.find((it) => it.id === id)?.inside.at(-1) ?? id));
+  const matches = (row: Row) => `${row.id} ${row.state}`.toLowerCase().includes(filter.value.toLowerCase());
   const fits = (family: Row[]) =>
-    family.some((row) => `${row.id} ${row.state}`.toLowerCase().includes(filter.value.toLowerCase())) &&
+    family.some(matches) &&
     (!kind.value || family[0].kind === kind.value) &&
     (!tagged || tagged.includes(family[0].id)) &&
     (!node.value || placesOf(family[0], cluster.nodes).includes(node.value));
   const folded = $derived(isFiltered || show.value || onlyTroubled ? [] : families.filter((it) => isDevice(it) && !troubled.includes(it)));
   const shown = $derived((onlyTroubled ? troubled : families).filter((it) => fits(it) && !(folded.length > 1 && folded.includes(it))));
+  /** A service has one row. Its parts follow on request, or if the filter finds them. */
+  const opened = new SvelteSet<string>();
+  const rows = $derived(shown.flatMap((family) => family.filter((row) => !row.depth || opened.has(family[0].id) || (filter.value && matches(row)))));
+  const partCounts = $derived(new Map(families.map(([row, ...parts]) => [row.id, parts.length])));
 
   const services = $derived(families.filter((it) => !isDevice(it)).map(([row]) => row));
   const readiness = $derived(services.flatMap((row) => (row.failover ? [row.failover[0]] : [])));
@@ -79,7 +86,7 @@
   </Card>
 {/if}
 {#if families.length}
-  <Card title="Resources by node">
+  <Card title="Services by node">
     {#snippet tools()}
       <span class="switch">
         <button aria-pressed={onlyTroubled} onclick={() => (show.value = 'attention')}>Attention {troubled.length}</button>
@@ -92,7 +99,13 @@
       </span>
       <input type="search" aria-label="Filter" placeholder="Filter" bind:value={filter.value} />
     {/snippet}
-    <Matrix rows={shown.flat()} {nodes}>
+    <Matrix {rows} {nodes} heading="Service">
+      {#snippet parts({ id, name }: Row)}
+        {#if partCounts.get(id)}
+          {const label = $derived(count(partCounts.get(id)!, 'part'))}
+          <button class="parts" aria-label="{label} of {name ?? id}" aria-expanded={opened.has(id)} onclick={() => opened.delete(id) || opened.add(id)}>{label}</button>
+        {/if}
+      {/snippet}
       {#snippet action({ id: resource, marks }: Row)}
         {const offer = $derived([...cluster.problems, ...cluster.leftovers].find((it) => it.offer?.wish.resource === resource)?.offer)}
         {#if offer}<Act {...offer} />{:else if Object.keys(marks).length}<Act label="Stop" title="Stop {resource}" wish={{ do: 'disable', resource }} />{/if}
@@ -104,6 +117,8 @@
     </p>
   </Card>
 {/if}
+
+<Stores stores={cluster.stores} />
 
 {#if cluster.leftovers.length}<Card title="Manual overrides"><Attentions items={cluster.leftovers} tone="plain" /></Card>{/if}
 

@@ -18,12 +18,13 @@
   import Places from '../parts/Places.svelte';
   import Runs from '../parts/Runs.svelte';
   import Sentences from '../parts/Sentences.svelte';
+  import Stores from '../parts/Stores.svelte';
   import Why from '../parts/Why.svelte';
   import ResourceSettings from './ResourceSettings.svelte';
 
   const { id }: { id: string } = $props();
   const FIRST = 6;
-  const { rows, nodes } = $derived(shared.cluster);
+  const { rows, nodes, stores } = $derived(shared.cluster);
 </script>
 
 <Data path={route('resource', id)}>
@@ -44,6 +45,7 @@
       <div class="bar"><StartStop it={page} /><ResourceActions it={page} /></div>
     </div>
     {#if !page.agent}<div class="card"><Matrix rows={rows.filter((it) => it === row || page.members.includes(it.id))} {nodes} /></div>{/if}
+    <Stores stores={stores.filter((it) => it.resources.includes(id))} />
     <div class="columns">
       <div>
         {#if !places.length}<Card title="Why it is not running"><Why why={page.why} /></Card>{/if}

@@ -19,6 +19,12 @@
   {#snippet children(wizards: Wizard[])}
     {#each wizards.filter((it) => it.name === name) as it}
       <div><small class="crumbs"><a href="#/add">Add</a></small><h1>{it.title}</h1><p class="quiet">{it.about}</p></div>
+      {#if it.better_command}
+        <p class="callout plain">
+          For a new setup, run this as root on a node instead: <code>{it.better_command.example}</code>
+          <span class="block">{it.better_command.reason}</span>
+        </p>
+      {/if}
       <form class="card" onsubmit={submit}>
         <Fields fields={it.fields} examples={it.example} bind:edits />
         <div class="bar buttons"><button class="main">Preview</button><small>The preview shows what changes. Nothing is installed on the nodes.</small></div>

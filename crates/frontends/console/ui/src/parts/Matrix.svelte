@@ -8,7 +8,7 @@
   import Scroll from './Scroll.svelte';
 
   // on a phone it is a list, with one action in place of the nodes
-  const { rows, nodes, action }: { rows: Row[]; nodes: Node[]; action?: Snippet<[Row]> } = $props();
+  const { rows, nodes, heading = 'Resource', action, parts }: { rows: Row[]; nodes: Node[]; heading?: string; action?: Snippet<[Row]>; parts?: Snippet<[Row]> } = $props();
   const phone = matchMedia('(max-width: 700px)');
   // the guest nodes of bundles have no rows of their own
   const columns = $derived(nodes.map((it, index) => ({ ...it, index })).filter((it) => !it.guest || rows.some((row) => row.marks[it.index])));
@@ -34,7 +34,7 @@
     {#if !narrow}<colgroup><col span={hasFailover ? 3 : 2} />{#each columns as node}<col class={node.tone} />{/each}</colgroup>{/if}
     <thead>
       <tr>
-        <th>Resource</th>
+        <th>{heading}</th>
         <th>State</th>
         {#if hasFailover && !narrow}<th>Failover</th>{/if}
         {#each narrow ? [] : columns as node}
@@ -50,13 +50,14 @@
           <th scope="row" class={{ member: row.depth }}>
             <a href={linkTo('resource', row.id)}>{row.name ?? row.id}</a>
             {#if row.kind !== 'primitive'}<small>{row.kind}</small>{/if}
+            {@render parts?.(row)}
           </th>
           <td>
             <span class="pill {row.tone}">{row.state}</span>
             {#if narrow}<Places {row} {nodes} />
             {:else if dense && placesOf(row, nodes).length === 1}<small>{placesOf(row, nodes)[0]}</small>{/if}
             {#if row.addresses}<small class={{ block: dense || narrow }}>{row.addresses.join(', ')}</small>{/if}
-            {#if row.note}<small class={{ block: dense }}>{row.note}</small>{/if}
+            {#if row.note}<small class={{ block: dense || row.addresses }}>{row.note}</small>{/if}
             {#if narrow && row.failover}<small class="block {FAILOVER_TONES[row.failover[0]]}">failover {row.failover[0]}</small>{/if}
           </td>
           {#if hasFailover && !narrow}

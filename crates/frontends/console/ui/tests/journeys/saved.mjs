@@ -34,14 +34,61 @@ quickJourney("a stranger's CIB opens read-only with why and what if; markup in i
 journey('32 nodes and 500 resources: filter, open, back', async () => {
   const screen = await Screen.open(await consoleOf(await savedCib(32, many(500), ['--node-fail', 'node12'])));
   await screen.press(/^All \d+/);
-  assert.equal(await screen.find('rowheader').count(), 526);
+  assert.equal(await screen.find('rowheader').count(), 476, 'a group has one row');
   await screen.fill({ Filter: 'service-41' });
   await screen.check('large');
-  await screen.find('link', 'service-417', screen.card('Resources by node')).click();
+  await screen.find('link', 'service-417', screen.card('Services by node')).click();
   await screen.sees('27 more nodes');
   await screen.page.goBack();
   await screen.runs('service-417', 'node\\d+');
-  assert.equal(await screen.find('rowheader').count(), 13, 'the filter is part of the address');
+  assert.equal(await screen.find('rowheader').count(), 12, 'the filter is part of the address');
+});
+
+const reference = (name) => new URL(`../../../../../dev/test-data/reference/${name}.xml`, import.meta.url).pathname;
+
+quickJourney('a service has one row, a database shows its copies, and wizards name the better commands', async () => {
+  const screen = await Screen.open(await consoleOf(reference('database-pair-port-blocked')));
+  const services = screen.card('Services by node');
+  await screen.sees('not streaming', screen.card('Data'));
+  assert.equal(await screen.find('link', 'postgresql-address', services).count(), 0);
+  await screen.check('database');
+  await screen.press('1 part of postgresql');
+  await screen.find('link', 'postgresql-address', services).click();
+  await screen.sees('writes wait', screen.card('Data'));
+  for (const [place, command] of [['wizard/postgresql-paf', 'database add'], ['wizard/mailto', 'notify add'], ['settings/alerts', 'notify add']]) {
+    await screen.go(place);
+    await screen.sees(`systole ${command}`);
+    await screen.check(place.replace('/', '-'));
+  }
+});
+
+journey('a disk shows its copies, and a progress that changes without an event', async () => {
+  const screen = await Screen.open(await consoleOf(reference('drbd-link-cut')));
+  await screen.sees('not verified', screen.card('Data'));
+  await screen.press('4 parts of nfs');
+  await screen.runs('nfs-files', 'node1');
+
+  // only hosts with DRBD report this; src/actions/tests.rs checks the server's side
+  let progress = 42;
+  await screen.page.route('**/data/overview', async (route) => {
+    const overview = await (await route.fetch()).json();
+    const copies = [
+      { node: 'node1', tone: 'good', text: 'primary', progress: null },
+      { node: 'node2', tone: 'notable', text: `resynchronising, ${progress} %`, progress },
+    ];
+    const file_systems = [{ directory: '/srv/nfs', used_percent: 93, text: '93 % of 20.0 GiB used', is_nearly_full: true }];
+    const stores = [{ ...overview.stores[0], summary: ['bad', 'one copy only'], copies, file_systems }];
+    await route.fulfill({ json: { ...overview, node: 'node1', stores } });
+  });
+  await screen.page.reload();
+  await screen.sees('resynchronising, 42 %');
+  progress = 43;
+  await screen.sees('resynchronising, 43 %');
+  await screen.check('disk');
+  await screen.go('resource/nfs-group');
+  await screen.sees('nearly full', screen.card('Data'));
+  await screen.check('disk-resource');
+  await screen.page.unrouteAll({ behavior: 'ignoreErrors' });
 });
 
 journey('bundles, remote nodes and guests are shown', async () => {
