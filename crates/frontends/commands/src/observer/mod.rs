@@ -381,6 +381,7 @@ impl Scene<'_> {
             is_ready: members.iter().all(|it| it.failover == Readiness::Ready),
             trouble: trouble.filter(|_| condition != Condition::Planned),
             is_fault,
+            is_starting: causes.iter().all(|it| matches!(it, Cause::Pending { .. } | Cause::Starting { .. })),
             failure: self.last_failure(members),
         }
     }

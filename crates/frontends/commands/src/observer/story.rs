@@ -65,20 +65,21 @@ pub(super) fn of(all: &[Incident], resources: &[String], nodes: &[String], since
     // a planned outage counts only if the first failure has come during it
     let outages = own.iter().flat_map(|it| it.outages.iter().filter(is_own));
     let outages = Vec::from_iter(outages.filter(|it| it.ended_ms.is_none_or(|end| end >= first.time_ms)));
+    let is_open = outages.iter().any(|it| it.ended_ms.is_none());
     let has_join = own.iter().any(|it| origin(it) == Origin::Join);
     Some(Story {
         origin: if origin(first) == Origin::Request && has_join { Origin::Join } else { origin(first) },
         cause: plain(&first.cause),
-        recovery: plain(&recovery(&own, first, resources)),
+        recovery: plain(&recovery(&own, first, resources, is_open)),
         downtime: downtime(&outages),
         error: own.iter().rev().find_map(|it| start_error(it, resources)).unwrap_or_default(),
         advice: plain(first.prevention.first().map_or("", String::as_str)),
-        is_open: outages.iter().any(|it| it.ended_ms.is_none()),
+        is_open,
     })
 }
 
-/// The fencings, the further failures, and the last start or promotion.
-fn recovery(own: &[&Incident], first: &Incident, resources: &[String]) -> String {
+/// The fencings, the further failures, and the start or promotion that has ended the outage.
+fn recovery(own: &[&Incident], first: &Incident, resources: &[String], is_open: bool) -> String {
     let steps = own.iter().flat_map(|it| &it.steps).filter(|it| it.changes.is_empty());
     let later = own.iter().filter(|it| it.failure).map(|it| (it.time_ms, &*it.cause, true));
     let mut all = Vec::from_iter(steps.map(|it| (it.time_ms, &*it.text, it.failure)).chain(later));
@@ -90,7 +91,8 @@ fn recovery(own: &[&Incident], first: &Incident, resources: &[String]) -> String
     let mut told: Vec<&str> = Vec::new();
     for (index, (_, text, is_failure)) in all.into_iter().enumerate() {
         let is_own_failure = is_failure && is_about(text, resources);
-        let matters = is_own_failure || has_word(text, ["fenced", "fencing"]) || Some(index) == last_start;
+        let matters =
+            is_own_failure || has_word(text, ["fenced", "fencing"]) || !is_open && Some(index) == last_start;
         if matters && !told.iter().any(|it| text.starts_with(it) || it.starts_with(text)) {
             told.push(text);
         }
@@ -103,7 +105,10 @@ fn downtime(outages: &[&Outage]) -> String {
     let Some(longest) = outages.iter().max_by_key(|it| (it.ended_ms.is_none(), it.at_least_ms)) else {
         return String::new();
     };
-    let length = longest.length.strip_prefix("down for ").unwrap_or(&longest.length);
+    let length = match longest.ended_ms {
+        None if !longest.length.starts_with("still down after") => "not over yet",
+        _ => longest.length.strip_prefix("down for ").unwrap_or(&longest.length),
+    };
     match outages.iter().filter(|it| it.service == longest.service).count() {
         1 => length.to_owned(),
         count => format!("{count} outages; the longest: {length}"),

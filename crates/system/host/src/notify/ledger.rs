@@ -67,9 +67,9 @@ impl Message {
         {
             text.extend(alike.iter().map(|it| format!("{}.\n", it.summary)));
             let distinct = |line: &dyn Fn(&Entry) -> String| {
-                let mut lines = Vec::from_iter(alike.iter().map(line).filter(|it| !it.is_empty()));
-                lines.dedup();
-                lines.join("; ")
+                let (lines, mut seen) = (Vec::from_iter(alike.iter().map(line)), BTreeSet::new());
+                let parts = lines.iter().flat_map(|it| it.split("; "));
+                Vec::from_iter(parts.filter(|it| !it.is_empty() && seen.insert(*it))).join("; ")
             };
             let downtime = |it: &Entry| match alike.len() > 1 && !it.downtime.is_empty() {
                 true => format!("{}: {}", it.service, it.downtime),
@@ -136,6 +136,23 @@ impl Ledger {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn services_with_one_cause_share_its_lines() {
+        let entry = |name: &str| Entry {
+            service: name.into(),
+            summary: format!("{name} has moved"),
+            cause: "n1 was lost".into(),
+            recovery: format!("n1 fenced; {name} started on n2"),
+            downtime: "9 s".into(),
+            ..Entry::default()
+        };
+        let (id, cluster, node, entries) =
+            ("1".into(), "c".into(), "n2".into(), vec![entry("a"), entry("b")]);
+        let text = Message { id, at: 0, cluster, node, entries, pending: BTreeSet::new() }.text();
+        let expected = "a has moved.\nb has moved.\nCause: n1 was lost\nRecovery: n1 fenced; a started on n2; b started on n2\nDowntime: a: 9 s; b: 9 s\n\n";
+        assert!(text.starts_with(expected), "{text}");
+    }
 
     #[test]
     fn a_message_is_delivered_once_any_host_has_done_that() {

@@ -106,6 +106,8 @@ pub struct Observed {
     pub trouble: Option<Trouble>,
     /// A fault is behind that, and not a clean shutdown or a start in progress.
     pub is_fault: bool,
+    /// It is down only until a start or promotion has finished.
+    pub is_starting: bool,
     pub failure: Option<Failure>,
 }
 
@@ -425,7 +427,7 @@ impl Case<'_> {
             || self.pending.interruptions > 0;
         let delay = match condition {
             Condition::Unknown => PARTIAL_DELAY,
-            Condition::Down if sent >= PROMPT_MESSAGES && is_certain => 30,
+            Condition::Down if is_certain && (sent >= PROMPT_MESSAGES || self.seen.is_starting) => 30,
             _ if sent >= PROMPT_MESSAGES => doubled(60, sent - PROMPT_MESSAGES),
             Condition::NoFailover if !is_certain && self.nodes.work == Work::Running => MAX_DELAY,
             Condition::Down | Condition::NoFailover if !is_certain && condition > self.record.condition => {

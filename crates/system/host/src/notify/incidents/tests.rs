@@ -35,6 +35,7 @@ fn entries(steps: &str) -> Vec<Entry> {
             is_ready: condition == Condition::Up,
             trouble: (condition != Condition::Up).then(|| trouble("n1")),
             is_fault: has("fault") && condition != Condition::Up,
+            is_starting: has("starting"),
             failure: failure.clone(),
         };
         let faults = BTreeMap::from_iter(has("fault").then(|| ("n1".to_owned(), trouble("n1"))));
@@ -135,6 +136,8 @@ fn work_that_stalls_is_reported() {
 fn an_outage_has_a_message_and_an_end() {
     assert_eq!(events("4 down - fault, 900 lone n2 fault, 60 up n2"), "moved resolved");
     assert_eq!(events("60 down - fault, 60 lone n2 fault, 60 up n2"), "down moved resolved");
+    assert_eq!(events("4 down - fault, 20 down - fault starting, 60 up n2"), "moved resolved");
+    assert_eq!(events("4 down - fault, 60 down - fault starting, 60 up n2"), "down moved resolved");
     assert_eq!(events("900 up n2 fault"), "moved");
     assert_eq!(events("60 lone n1 fault, 60 up n1"), "no-failover resolved");
     assert_eq!(events("60 unknown - fault, 60 up n1"), "unknown resolved");
