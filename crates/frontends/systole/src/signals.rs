@@ -1,5 +1,6 @@
 //! Signals that end a command: noted, so that it can first undo what it has begun.
 
+use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tokio::signal::unix::{SignalKind, signal};
@@ -17,6 +18,20 @@ pub fn came() -> bool {
 
 /// From now on these signals do not end this process, they are noted.
 pub fn note() -> std::io::Result<()> {
+    listen(|| {})
+}
+
+/// For a command that would leave harm half way: the first signal only prints `warning`, and the next one ends this process.
+pub fn warn_once(warning: String) -> std::io::Result<()> {
+    listen(move || {
+        // the terminal may have gone
+        let _ = writeln!(std::io::stderr(), "{warning}");
+        release();
+    })
+}
+
+/// A shell passes a hang-up on to its commands, so one can come twice. It never ends this process.
+fn listen(on_signal: impl Fn() + Send + 'static) -> std::io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let signals = {
         let _inside = runtime.enter();
@@ -27,15 +42,16 @@ pub fn note() -> std::io::Result<()> {
     std::thread::spawn(move || {
         runtime.block_on(async {
             loop {
-                tokio::select! {
-                    _ = interrupt.recv() => {}
-                    _ = terminate.recv() => {}
-                    _ = hangup.recv() => {}
-                }
-                if IS_RELEASED.load(Ordering::Relaxed) {
+                let is_hangup = tokio::select! {
+                    _ = interrupt.recv() => false,
+                    _ = terminate.recv() => false,
+                    _ = hangup.recv() => true,
+                };
+                if IS_RELEASED.load(Ordering::Relaxed) && !is_hangup {
                     std::process::exit(INTERRUPTED);
                 }
                 CAME.store(true, Ordering::Relaxed);
+                on_signal();
             }
         });
     });

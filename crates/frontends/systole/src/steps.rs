@@ -1,6 +1,6 @@
 //! Runs commands across hosts, and prints their steps.
 
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Write};
 use std::os::fd::AsFd;
 use std::time::Duration;
 
@@ -14,7 +14,8 @@ pub fn watch(session: &mut Session, seconds: u32) -> Watch<'_> {
     Watch {
         session,
         timeout: Duration::from_secs(seconds.into()),
-        say: &|line| eprintln!("{line}"),
+        // a command may have to finish after its terminal has gone
+        say: &|line| _ = writeln!(std::io::stderr(), "{line}"),
         guard: &|_| Ok(()),
     }
 }

@@ -184,6 +184,12 @@ impl Switch {
         Ok(hosts)
     }
 
+    /// Its members that are disabled singly.
+    pub fn disabled_parts(&self, now: &Snapshot) -> Vec<String> {
+        let role = |id: &str| now.configuration.meta(now.configuration.resource(id)?, ROLE);
+        self.parts.iter().filter(|id| role(id).is_some_and(|it| is_stopped(&it))).cloned().collect()
+    }
+
     /// The names of the other services that were up before, and are not now.
     pub fn others_down(&self, now: &Snapshot) -> Vec<String> {
         let services = Services::of_typed(&now.cib.configuration);

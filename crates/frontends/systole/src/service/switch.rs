@@ -40,11 +40,24 @@ impl Arguments {
     }
 
     pub(super) fn start(&self) -> Result<(), Problem> {
-        self.with_switch(|switch, watch, name| switch.start(watch).map(|nodes| print_nodes(name, &nodes)))
+        self.with_switch(|switch, watch, name| {
+            switch.start(watch).map(|nodes| println!("{name} is running on {}.", nodes.join(", ")))
+        })
     }
 
     pub(super) fn restart(&self) -> Result<(), Problem> {
-        self.with_switch(|switch, watch, name| switch.restart(watch).map(|nodes| print_nodes(name, &nodes)))
+        self.with_switch(|switch, watch, name| {
+            let warning = format!("The restart goes on. Another Ctrl-C can leave {name} stopped until 'systole service start {name}'.");
+            crate::signals::warn_once(warning).map_err(|it| Problem::new(commands::exit::ERROR, it.to_string()))?;
+            let nodes = switch.restart(watch)?.join(", ");
+            match switch.disabled_parts(&Snapshot::of(watch.session)?).join(", ") {
+                disabled if disabled.is_empty() => println!("{name} is running on {nodes}."),
+                disabled => println!(
+                    "Only a part of {name} is running on {nodes}. These are disabled, until 'systole service start {name}': {disabled}."
+                ),
+            }
+            Ok(())
+        })
     }
 
     pub(super) fn stop(&self) -> Result<(), Problem> {
@@ -58,8 +71,4 @@ impl Arguments {
             Ok(())
         })
     }
-}
-
-fn print_nodes(name: &str, nodes: &[String]) {
-    println!("{name} is running on {}.", nodes.join(", "));
 }

@@ -195,7 +195,8 @@ fn a_restart_keeps_the_configuration_and_finishes_an_interrupted_one() {
     says(&run(&host, "pcs resource disable extra --wait"), 0, "");
     let configuration = || run(&host, "systole crm configure show").out;
     let (before, first_start) = (configuration(), starts(&host, "ip"));
-    says(&run(&host, "systole service restart site"), 0, "site is running on node1.");
+    let partly = "Only a part of site is running on node1. These are disabled, until 'systole service start site': extra.";
+    says(&run(&host, "systole service restart site"), 0, partly);
     assert_ne!(starts(&host, "ip"), first_start);
     says(&run(&host, "crm_resource --wait"), 0, "");
     assert_eq!(configuration(), before);
@@ -205,6 +206,18 @@ fn a_restart_keeps_the_configuration_and_finishes_an_interrupted_one() {
         0,
         "site is running on node1.",
     );
+}
+
+#[test]
+fn a_restart_goes_on_after_a_signal() {
+    let host = live();
+    for signal in ["TERM", "HUP"] {
+        let script = format!(
+            "rm -f said; systole service restart site >said 2>&1 & until grep -qs 1/3 said; do sleep 0.01; done; \
+             kill -{signal} $!; wait $! && cat said"
+        );
+        says(&run(&host, &script), 0, "site is running on node1.");
+    }
 }
 
 #[test]
