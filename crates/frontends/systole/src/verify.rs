@@ -23,7 +23,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
     after_help = "Examples:\n  systole verify                 all services on all nodes, with their own configuration tests\n  systole verify web --passive   only one service, and without calling its agent\n  systole verify web --accept config:/etc/web.conf\n  systole verify web --clear     after you have fixed the cause of a failed start\n  systole verify --alerts        send a test event to each alert\n\nExits with 1 if a check has failed or has a warning. Unknown results, notes and untried nodes do not count.\nExits with 4 for a user who may not read the whole CIB."
 )]
 pub struct Arguments {
-    /// Primitives, groups, clones or bundles; with --alerts, alerts. Default: all
+    /// Services, primitives, groups, clones or bundles; with --alerts, alerts. Default: all
     names: Vec<String>,
     /// Run only the periodic checks: they call no agent, and run only the built-in tests of changed files
     #[arg(long, group = "action")]
@@ -89,11 +89,15 @@ fn accept(ids: &[String], key: &str) -> Result<(), Problem> {
     Ok(())
 }
 
-/// The ids of the alerts, or of the primitives and bundles in these resources.
+/// The ids of the alerts, or of the primitives and bundles in these services and resources.
 fn subjects(configuration: &Configuration, arguments: &Arguments) -> Result<Vec<String>, Problem> {
-    let mut all = Vec::new();
+    let (mut all, services) = (Vec::new(), change::services::Services::of(configuration));
     for id in &arguments.names {
-        if !arguments.alerts {
+        let service = services.find(id).filter(|it| it.name == *id && !arguments.alerts && !arguments.clear);
+        all.extend(service.iter().flat_map(|it| it.meant_by(id)).map(|it| it.id.clone()));
+        if service.is_some() && configuration.resource(id).is_none() {
+            continue;
+        } else if !arguments.alerts {
             all.extend(
                 configuration
                     .primitives(find(configuration, id)?)
@@ -105,6 +109,8 @@ fn subjects(configuration: &Configuration, arguments: &Arguments) -> Result<Vec<
         }
         all.push(id.clone());
     }
+    let mut seen = std::collections::BTreeSet::new();
+    all.retain(|it| seen.insert(it.clone()));
     Ok(all)
 }
 

@@ -135,12 +135,15 @@ pub fn missing(kind: &str, subject: &str, impact: Impact) -> HostIssue {
         "directory" => (format!("the directory {subject} is missing"), "create or restore it"),
         "readable" => (
             format!("the service's user cannot read {subject}"),
-            "give it the owner and mode that it has on the active node",
+            "give it and its directories the owner and mode that they have on the active node, and the user the same groups",
         ),
         "writable" => (
             format!("{subject} is missing, or the service's user cannot write to it"),
             "restore it, with the owner and mode that it has on the active node",
         ),
+        _ if subject.starts_with("/usr/lib") && subject.ends_with(".so") => {
+            (format!("the file {subject} is missing"), "install the package that has it on the active node")
+        }
         _ => (format!("the file {subject} is missing"), "copy it from the active node"),
     };
     HostIssue::of_item(kind, subject, impact, text, fix)

@@ -44,6 +44,18 @@ fn warn(warnings: &[String]) {
     warnings.iter().for_each(|it| eprintln!("Warning: {}", commands::plain(it)));
 }
 
+/// The service would not start again without an address that its files listen on. Other users may not get them searched.
+fn warn_of_files(name: &str, address: std::net::IpAddr) {
+    let files = host::sync::files_listening_on(&host::Places::system(), name, address).unwrap_or_default();
+    warn(&Vec::from_iter(files.iter().map(|it| {
+        format!(
+            "{} listens on {address}, so {name} will not start without that address. First correct the file, and copy it \
+             with 'systole service sync {name} --no-reload'",
+            it.display()
+        )
+    })));
+}
+
 impl Address {
     pub(super) fn run(&self) -> Result<(), Problem> {
         let given = service::Address::parse_all(
@@ -81,6 +93,7 @@ impl Address {
             return Ok(false);
         };
         warn(&change.warnings);
+        warn_of_files(&service.name, change.old);
         let mut trial = commands::trial::of_cluster(client, configuration.document.clone())?;
         change.edit(&mut configuration)?;
         trial.replace(configuration.document);
@@ -100,6 +113,7 @@ impl Address {
         let changes =
             AddressChanges::plan(watch.session.client()?, now, service, add, remove).map_err(unchanged)?;
         warn(&changes.warnings);
+        remove.iter().for_each(|it| warn_of_files(&service.name, it.ip));
         let steps = changes.steps();
         if steps.is_empty() {
             println!("Nothing to do: {} has these addresses already.", service.name);

@@ -43,6 +43,11 @@ pub(super) fn issues(host: &Host, path: &Path, text: &str) -> Vec<HostIssue> {
     missing.filter_map(|readings| readings.last().copied()).map(issue).collect()
 }
 
+/// Whether a file with this text makes its service fail without that address.
+pub(super) fn needs(text: &str, address: IpAddr) -> bool {
+    in_text(text).iter().any(|it| it.contains(&address)) && !allows_any(address)
+}
+
 fn allows_any(address: IpAddr) -> bool {
     let family = if address.is_ipv4() { "ipv4" } else { "ipv6" };
     std::fs::read_to_string(format!("/proc/sys/net/{family}/ip_nonlocal_bind"))

@@ -47,6 +47,23 @@ pub(super) fn in_text(text: &str, directory: &Path) -> Vec<PathBuf> {
     found
 }
 
+/// The PHP extensions that a file loads. PHP starts without a missing one, and its configuration test passes.
+pub(super) fn php_extensions(text: &str) -> Vec<PathBuf> {
+    let names = Vec::from_iter(statements(text).filter_map(|statement| {
+        let mut words = words(statement);
+        let is_extension = matches!(words.next()?, "extension" | "zend_extension");
+        words.next().filter(|it| is_extension && !it.contains('/')).map(|it| it.trim_end_matches(".so"))
+    }));
+    if names.is_empty() {
+        return Vec::new();
+    }
+    let of_debian = std::fs::read_dir("/usr/lib/php").into_iter().flatten().flatten().map(|it| it.path());
+    let mut places =
+        Vec::from_iter(of_debian.filter(|it| policy::name(it).bytes().all(|it| it.is_ascii_digit())));
+    places.extend(Some(PathBuf::from("/usr/lib64/php/modules")).filter(|it| it.is_dir()));
+    places.iter().flat_map(|place| names.iter().map(|name| place.join(format!("{name}.so")))).collect()
+}
+
 fn path_in(word: &str, directory: &Path) -> Option<PathBuf> {
     if !word.starts_with('/') {
         let path = Path::new(word);

@@ -312,7 +312,8 @@ impl Search<'_> {
             && !self.seeds.is_literal
             && names::is_worth_reading(path, &text)
         {
-            let named = names::in_text(&text, path.parent().unwrap_or(path));
+            let mut named = names::in_text(&text, path.parent().unwrap_or(path));
+            named.extend((ending(path) == "ini").then(|| names::php_extensions(&text)).into_iter().flatten());
             self.open.extend(named.into_iter().map(|it| (it, Origin::Named)));
             self.files.issues.extend(listen::issues(self.host, path, &text));
             document_root::in_text(&text).iter().for_each(|it| self.follow_root(it));

@@ -1,6 +1,7 @@
 //! What `systole service sync` needs to know about a service on this host.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use api::{HostIssue, Impact, IssueKind};
@@ -9,7 +10,7 @@ use change::services::Services;
 use change::unit_settings::UnitSettings;
 use view::health::hosts::note;
 
-use super::{Entry, Files, Seeds, policy, search};
+use super::{Entry, Files, MAX_BYTES, Role, Seeds, policy, search};
 use crate::host::Host;
 use crate::table::{Kind, Table, matches};
 use crate::{Call, Input, needs};
@@ -224,5 +225,16 @@ impl Service {
             found.push(note(IssueKind::SkippedTest, "", view::health::files::NO_TEST.to_owned(), ""));
         }
         found
+    }
+
+    /// Its configuration files that listen on this address.
+    pub fn files_listening_on(&self, address: IpAddr) -> Vec<PathBuf> {
+        let settings = self.files.entries.iter().filter(|it| it.1.role == Role::Config).map(|it| it.0);
+        let is_small =
+            |path: &&PathBuf| path.symlink_metadata().is_ok_and(|it| it.is_file() && it.len() <= MAX_BYTES);
+        let listens = |path: &&PathBuf| {
+            std::fs::read(path).is_ok_and(|it| super::listen::needs(&String::from_utf8_lossy(&it), address))
+        };
+        settings.filter(is_small).filter(listens).cloned().collect()
     }
 }

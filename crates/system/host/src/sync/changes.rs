@@ -71,12 +71,20 @@ impl Planner<'_> {
             let Some(old) = (is_surplus && may_go()).then(|| self.tree.read(path).ok()?).flatten() else {
                 continue;
             };
+            let is_spared =
+                order.delete && !order.overwrite_newer && self.memory.is_new(&order.subject, path);
+            if is_spared {
+                self.plan.report.notes.push(format!(
+                    "{} was created there since the last sync, so this run keeps it: a sync on that node copies it",
+                    path.display()
+                ));
+            }
             let step = match self.conflict(path, Some(&old), None) {
-                _ if !order.delete => Step::Keep,
+                _ if !order.delete || is_spared => Step::Keep,
                 Some(reason) => Step::Refuse(reason.to_owned()),
                 None => Step::Delete,
             };
-            if order.delete {
+            if step != Step::Keep {
                 self.note_diff(path, Some(&old), None);
                 self.plan.changes.insert(path.clone(), None);
             }

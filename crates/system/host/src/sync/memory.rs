@@ -108,6 +108,15 @@ impl Memory {
         files::remove(&places.state().join(FILE))
     }
 
+    fn has_synced(&self, subject: &Subject) -> bool {
+        self.services.contains(subject.as_deref().unwrap_or_default())
+    }
+
+    /// Whether a file of this host has appeared since the last sync.
+    pub fn is_new(&self, subject: &Subject, path: &Path) -> bool {
+        self.has_synced(subject) && !self.files.contains_key(path) && !self.kept.contains(path)
+    }
+
     /// Why this host's file `old` must not become `new`, as the end of a sentence about the path. `None` is a missing file.
     pub fn conflict(
         &self,
@@ -116,7 +125,6 @@ impl Memory {
         old: Option<&File>,
         new: Option<&File>,
     ) -> Option<&'static str> {
-        let has_synced = self.services.contains(subject.as_deref().unwrap_or_default());
         match (self.files.get(path), old, new) {
             (Some(synced), ..) if synced.digest == old.map(File::digest) => None,
             (Some(_), None, _) => {
@@ -128,12 +136,9 @@ impl Memory {
             (Some(_), ..) => Some(
                 "was changed there since the last sync: merge that change into the file here, unless it has it already, and use --overwrite-newer",
             ),
-            (None, Some(_), Some(_)) if has_synced => {
+            (None, Some(_), Some(_)) if self.has_synced(subject) => {
                 Some("is different there, and no sync has copied it yet: --overwrite-newer replaces it")
             }
-            (None, Some(_), None) if has_synced && !self.kept.contains(path) => Some(
-                "was created there since the last sync: run the sync on that node to keep it, or add --overwrite-newer to delete it",
-            ),
             (None, Some(old), Some(new)) if old.modified > new.modified => {
                 Some("is newer there: copy from that host, or use --overwrite-newer")
             }

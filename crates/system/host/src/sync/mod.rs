@@ -245,6 +245,15 @@ impl Local {
     }
 }
 
+/// The files of a service on this host that listen on this address, as far as the caller can read them.
+pub fn files_listening_on(
+    places: &Places,
+    name: &str,
+    address: std::net::IpAddr,
+) -> io::Result<Vec<PathBuf>> {
+    Ok(Local::connect(places)?.service(&Some(name.to_owned()))?.files_listening_on(address))
+}
+
 /// Whether one of the paths is `path`, or below it.
 fn has_any_at(paths: &BTreeSet<PathBuf>, path: &PathBuf) -> bool {
     paths.range::<PathBuf, _>(path..).next().is_some_and(|it| it.starts_with(path))

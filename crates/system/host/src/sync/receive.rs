@@ -57,8 +57,8 @@ pub(crate) fn perform(places: &Places, job: Job) -> Reply {
             return Err(io::Error::other("another sync is running: try again when it has ended").into());
         }
         Job::Apply { id, order } => {
-            let service = service(&order.subject)?;
-            apply(places, &service, id, order, || test(&service))?
+            // a test needs a search of the files as they are then
+            apply(places, &service(&order.subject)?, id, order, || test(&service(&order.subject)?))?
         }
         Job::Restore { id } => restore(places, id).map(|()| Report::default())?,
         Job::Reload { subject, tests_first } => {

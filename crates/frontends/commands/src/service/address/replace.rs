@@ -18,7 +18,7 @@ pub struct Readdress {
     service: Service,
     /// The id of the address's resource.
     resource: String,
-    old: IpAddr,
+    pub old: IpAddr,
     new: IpAddr,
     prefix: u8,
     /// Resources, each with its new check.

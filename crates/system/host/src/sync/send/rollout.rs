@@ -143,6 +143,15 @@ impl<'a> Rollout<'a> {
                 "{name} was not reloaded on {node}, so it may serve its old certificates: correct its configuration there, and run this again"
             ));
         }
+        // nobody reads the output of a renewal hook
+        if self.sender.only_certificates
+            && result == Reloaded::Nothing
+            && self.sender.service.active_on.contains(node)
+        {
+            self.sender.gaps.insert(format!(
+                "{name} cannot reload, so it serves its old certificates on {node}: add --no-reload, and then run 'systole service restart {name}'"
+            ));
+        }
         for (unit, check) in self.sender.service.checks.clone().iter().filter(|_| has_read_files) {
             let outcome = self.sender.run_check(node, unit, check, self.voice);
             self.check_interrupt()?;
@@ -183,6 +192,7 @@ impl<'a> Rollout<'a> {
             lines.insert(0, state.to_owned());
         }
         lines.push("This host keeps your edit.".to_owned());
+        lines.extend(self.surplus());
         lines.extend(self.way_back());
         if self.worst == Reloaded::Ended || self.has_failed_check {
             lines.push(
@@ -194,6 +204,21 @@ impl<'a> Rollout<'a> {
             lines.extend(self.sender.recover(before, &restored, self.worst == Reloaded::Ended, self.voice));
         }
         lines
+    }
+
+    /// A file that was deleted here can be why the new files fail elsewhere, as a second default site does.
+    fn surplus(&self) -> Option<String> {
+        let target = self.plan.targets.iter().find(|it| self.changed.last() == Some(&it.node))?;
+        let mut kept = target.steps.iter().filter(|it| *it.1 == Step::Keep).map(|it| it.0.display());
+        let first = kept.next()?;
+        let more = match kept.count() {
+            0 => String::new(),
+            count => format!(" and {count} more"),
+        };
+        Some(format!(
+            "{} also has {first}{more}, which this host lacks. If you have deleted that here, add --delete.",
+            target.node
+        ))
     }
 
     /// For a sender whose own service has read the edit.
