@@ -127,3 +127,63 @@ fn start_error(incident: &Incident, resources: &[String]) -> Option<String> {
     let dots = if skipped > 0 { "..." } else { "" };
     Some(format!("{dots}{}", String::from_iter(text.chars().skip(skipped))))
 }
+
+#[cfg(test)]
+mod tests {
+    use api::events::from_text;
+
+    use super::*;
+
+    /// `start web n1` is short for the result of that operation. The service consists of `web`.
+    fn story(journal: &str, since_ms: u64) -> Option<Story> {
+        let expand = |line: &str| match Vec::from_iter(line.split_whitespace())[..] {
+            [time, action @ ("start" | "stop" | "monitor"), id, node, ref more @ ..] => {
+                format!(
+                    "{time} operation_done action={action} resource={id} node={node} {}\n",
+                    more.join(" ")
+                )
+            }
+            _ => format!("{line}\n"),
+        };
+        let events = from_text(&String::from_iter(journal.lines().map(expand)));
+        let all = Past::of_events(events, None, 900_000).incidents(&(0..=u64::MAX));
+        of(&all, &["web".to_owned()], &[], since_ms)
+    }
+
+    const LOSS: &str = "1 start web node2
+        1000 view lost=node2
+        1100 fence_started target=node2 client=systole
+        4000 fence_done target=node2 devices=pdu
+        6000 start web node1";
+
+    #[test]
+    fn a_lost_host_is_the_cause_until_a_message_has_covered_it() {
+        let told = story(LOSS, 0).unwrap();
+        assert_eq!((told.origin, &*told.cause, told.is_open), (Origin::Unplanned, "node2 was lost", false));
+        assert!(told.recovery.starts_with("node2 fenced by pdu"), "{told:?}");
+        assert!(
+            told.recovery.ends_with("; web started on node1") && told.downtime.contains("2.0 s"),
+            "{told:?}"
+        );
+        assert!(story(LOSS, 7000).is_none());
+    }
+
+    #[test]
+    fn the_failure_of_another_service_is_no_cause() {
+        let failure = "1 start web node1\n2 start db node1\n9000 monitor db node1 interval=1000 failed=true";
+        assert!(story(failure, 0).is_none());
+    }
+
+    #[test]
+    fn a_failed_start_has_the_last_of_its_output() {
+        let failure =
+            Incident { cause: "web failed on n1 (start: failed)".to_owned(), ..Incident::default() };
+        let of = |text: String| {
+            let quote =
+                view::incidents::record::Quote { resource: Some("web".into()), text, ..Default::default() };
+            start_error(&Incident { quotes: vec![quote], ..failure.clone() }, &["web".to_owned()]).unwrap()
+        };
+        assert_eq!(of("its log:\n  no port\n  exit 1".to_owned()), "no port | exit 1");
+        assert_eq!(of(format!("its log:\n{}", "ü".repeat(700))), format!("...{}", "ü".repeat(MAX_ERROR)));
+    }
+}

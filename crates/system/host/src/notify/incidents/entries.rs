@@ -77,15 +77,14 @@ impl Case<'_> {
         let since = untold.unwrap_or(self.since());
         let is_outage = self.is_interrupted() || condition == Condition::Down || untold.is_some();
         let needs_story = is_outage && !is_task(&seen.name);
-        let story = match condition {
-            _ if needs_story => history.story(&seen.parts, &[], since),
-            Condition::NoFailover => {
-                history.story(&[], &Vec::from_iter(self.nodes.faults.keys().cloned()), since)
-            }
-            _ => None,
-        };
+        let own = needs_story.then(|| history.story(&seen.parts, &[], since)).flatten();
+        let (event, summary) = self.headline(own.as_ref());
+        // the loss of a standby's node blocks a failover, and for a moment the commits of a database
+        let keys = [self.pending.fault.as_ref(), seen.trouble.as_ref().map(|it| &it.key)];
+        let blamed = self.nodes.faults.iter().filter(|it| keys.contains(&Some(&it.1.key)));
+        let blamed = Vec::from_iter(blamed.map(|it| it.0.clone()));
+        let story = own.or_else(|| (!blamed.is_empty()).then(|| history.story(&[], &blamed, since))?);
         let is_untold = needs_story && story.as_ref().is_none_or(|it| it.is_open);
-        let (event, summary) = self.headline(story.as_ref());
         let entry = self.entry(event, summary, self.with_present(story, needs_story));
         let (key, sent) = (self.key(), self.recent_messages());
         let left = self.record.hosts.first().filter(|_| self.has_moved()).cloned();
