@@ -72,7 +72,11 @@ impl Sender {
     ) -> Result<String, String> {
         let mut trial = self.try_check(node, unit, check, voice);
         if trial.as_ref().is_ok_and(|it| it.result == TrialResult::Failed) {
-            trial = self.try_check(node, unit, check, voice);
+            let again = self.try_check(node, unit, check, voice);
+            // the cluster may have stopped the service because of that failure
+            if !again.as_ref().is_ok_and(|it| it.result == TrialResult::Inactive) {
+                trial = again;
+            }
         }
         let CheckTrial { result, reason, .. } =
             trial.map_err(|it| format!("the check {check} has no result: {it}"))?;
