@@ -285,10 +285,18 @@ fn check_move(configuration: &Configuration, wish: &Wish, is_strict: bool) -> Re
         .into());
     }
     if forecast == Forecast::IsUndone {
+        let services = change::services::Services::of(configuration);
+        let hint = match services.find(id).filter(|it| it.is_database()) {
+            Some(it) => format!("nothing was moved; 'systole service move {} NODE' switches over", it.name),
+            None => {
+                "nothing was moved; raise its resource-stickiness, or use 'pcs resource move-with-constraint'"
+                    .to_owned()
+            }
+        };
         return Err(Failure::from(format!(
             "Unable to ensure that moved resource '{id}' will stay on the same node after a constraint used for moving it is removed"
         ))
-        .with_hint("nothing was moved; raise its resource-stickiness, or use 'pcs resource move-with-constraint'"));
+        .with_hint(&hint));
     }
     let own = crate::disable::inside(configuration, std::slice::from_ref(id));
     let affected = if is_strict { trial.finish().services } else { Vec::new() };

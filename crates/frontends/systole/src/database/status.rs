@@ -29,7 +29,7 @@ pub(super) fn show(format: &Format) -> Result<(), Problem> {
             (json["address"], json["port"]) = (json!(address), json!(port));
             json["obstacles"] = json!(obstacles_as_json(&service.obstacles, Manager::Systole));
             json["risks"] = json!(obstacles_as_json(&risks(&health, service, database), Manager::Systole));
-            json["failover"] = readiness_as_json(&service.failover, Manager::Systole);
+            json["failover"] = readiness_as_json(failover(&health, service), Manager::Systole);
             json
         };
         println!("{:#}", Value::from_iter(all.iter().map(json)));
@@ -40,6 +40,19 @@ pub(super) fn show(format: &Format) -> Result<(), Problem> {
         print!("{}", Vec::from_iter(texts).join("\n"));
     }
     Ok(())
+}
+
+/// A promotion is of no use to clients if the address cannot follow it.
+fn failover<'h>(health: &'h Health, service: &'h Service) -> &'h Readiness {
+    let parts = health.named.find(&service.id).map(|it| health.parts(it)).unwrap_or_default();
+    let rank = |it: &Readiness| match it {
+        Readiness::Blocked(_) => 2,
+        Readiness::Unknown(_) => 1,
+        _ => 0,
+    };
+    let own = &service.failover;
+    let worst = parts.into_iter().map(|it| &it.failover).max_by_key(|it| rank(it));
+    worst.filter(|it| rank(it) > rank(own) && *own != Readiness::NotApplicable).unwrap_or(own)
 }
 
 fn text(health: &Health, service: &Service, database: &Database, address: Option<String>) -> String {
@@ -71,7 +84,7 @@ fn text(health: &Health, service: &Service, database: &Database, address: Option
             format!("\n  * {}\n    -> {}", plain(&it.sentence()), plain(&it.cause.advice(Manager::Systole)))
         }))
     };
-    lines.extend(match &service.failover {
+    lines.extend(match failover(health, service) {
         Readiness::Ready => Some("Failover: possible".to_owned()),
         Readiness::Blocked(all) => Some(format!("Failover: not possible{}", list(all))),
         Readiness::Unknown(all) => Some(format!("Failover: unknown{}", list(all))),

@@ -1,6 +1,6 @@
 //! The words of a message. The past comes from the [`Story`] of `systole incidents`, and the present from `systole status`.
 
-use super::{Case, Condition, Entry, History, MEMORY, Observed, Story, is_task};
+use super::{Case, Condition, Entry, FAILURE, History, MEMORY, Observed, Story, Trouble, is_task};
 
 const NO_STORY: &str = "not known yet";
 const SEE_INCIDENTS: &str = "'systole incidents' shows what has happened";
@@ -28,12 +28,18 @@ impl Case<'_> {
         let cause = if needs_story { NO_STORY.to_owned() } else { String::new() };
         let mut story = story.unwrap_or(Story { cause, ..Story::default() });
         let present = self.seen.trouble.as_ref().or(self.fault_of_old_host());
-        if let Some(it) = present.filter(|it| !story.cause.contains(&it.text)) {
+        let is_told = |it: &Trouble| {
+            story.cause.contains(&it.text) || it.key == FAILURE && story.cause.contains(" failed on ")
+        };
+        if let Some(it) = present.filter(|it| !is_told(it)) {
             let past = if story.cause.is_empty() { String::new() } else { format!("{}; now: ", story.cause) };
             story.cause = past + &it.text;
         }
         let failure = self.seen.failure.as_ref().filter(|it| it.at > self.record.known_until);
         story.advice = match (present, failure) {
+            (Some(present), _) if present.advice.starts_with("pcs resource cleanup") => {
+                format!("fix the cause, then run: {}", present.advice)
+            }
             (Some(present), _) => present.advice.clone(),
             (None, Some(it)) => {
                 format!(
