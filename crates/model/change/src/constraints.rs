@@ -3,7 +3,6 @@
 use xml::NodeId;
 
 use crate::operations::modern_role;
-use crate::services::{Service, Services};
 use crate::{Configuration, Note, Pair, Refusal, Review};
 
 /// A resource's score on one node.
@@ -76,6 +75,13 @@ pub struct TicketConstraint {
     pub loss_policy: Option<String>,
 }
 
+fn is_database(configuration: &Configuration, id: &str) -> bool {
+    let primitives = configuration.resource(id).map(|it| configuration.primitives(it)).unwrap_or_default();
+    primitives.into_iter().any(|it| {
+        ["provider", "type"].map(|name| configuration.attribute(it, name)) == ["systole", "postgresql"]
+    })
+}
+
 /// The same resource and node again replace the old constraint, unless it has rules, so that scores never add up. A constraint
 /// that makes the node a member of a replicated database stays beside a mere preference, because its copy would stop without it.
 pub(crate) fn add_location(
@@ -104,7 +110,7 @@ pub(crate) fn add_location(
         let is_membership = || {
             location.resource_discovery.is_none()
                 && configuration.attribute(old, "resource-discovery") == "exclusive"
-                && Services::of(configuration).find(subject).is_some_and(Service::is_database)
+                && is_database(configuration, subject)
         };
         if same_pair && !is_membership() || location.id.as_deref() == Some(configuration.id(old)) {
             configuration.document.remove(old);

@@ -323,7 +323,11 @@ impl Scene<'_> {
         };
         let is_wished = |node: &String| self.health.wished.iter().any(|it| it.cause.node() == Some(node));
         let has_node_out = self.health.wished.iter().any(|it| it.cause.node().is_some());
-        let is_expected = |it: &Cause| is_passing(it) && nodes.work > Work::None && nodes.faults.is_empty();
+        // a node counts as joining also after only its daemon was stopped
+        let is_joining =
+            |it: &view::health::Finding| matches!(it.cause, Cause::Node { state: NodeTrouble::Joining, .. });
+        let is_in_change = nodes.work > Work::None || self.health.problems.iter().any(is_joining);
+        let is_expected = |it: &Cause| is_passing(it) && is_in_change && nodes.faults.is_empty();
         let is_planned = |it: &&Cause| match it {
             Cause::LastVote { missing } => !missing.is_empty() && missing.iter().all(is_wished),
             Cause::NoOtherNode => has_node_out,
