@@ -120,12 +120,14 @@ fn is_managed(status: Element<'_>, resource: &str, member: &str) -> bool {
 
 fn shown(status: Element<'_>, resource: &str, member: &str) -> Shown {
     let dc = status.child("summary").and_then(|it| it.child("current_dc"));
-    let state = node(status.child("nodes"), member).filter(|it| !is(*it, "unclean") && !is(*it, "pending"));
+    // A node that has left in order is pending for as long as its Corosync runs. It is expected up only after its next join.
+    let is_joining = |it: Element<'_>| is(it, "pending") && it.attr("expected_up") != Some("false");
+    let state = node(status.child("nodes"), member).filter(|it| !is(*it, "unclean") && !is_joining(*it));
     let Some(state) = state.filter(|_| dc.is_some_and(|it| is(it, "present") && is(it, "with_quorum")))
     else {
         return Shown::Unknown;
     };
-    if is(state, "online") {
+    if is(state, "online") && !is(state, "pending") {
         let mut attributes =
             node(status.child("node_attributes"), member).into_iter().flat_map(Element::children);
         let value = attributes
@@ -157,11 +159,17 @@ mod tests {
     fn a_member_is_gone_only_if_the_cluster_knows_that_it_has_stopped() {
         assert_eq!(partner("", ""), Shown::Gone);
         assert_eq!(
+            partner(r#"online="false""#, r#"online="true" pending="true" expected_up="false""#),
+            Shown::Gone
+        );
+        assert_eq!(
             partner(r#"online="false""#, r#"online="true""#),
             Shown::Reports(Report::new(State::Copying))
         );
         for (old, new) in [
             (r#"unclean="false""#, r#"unclean="true""#),
+            (r#"online="false""#, r#"online="true" pending="true" expected_up="true""#),
+            (r#"online="false""#, r#"online="true" pending="true""#),
             (r#"maintenance="false""#, r#"maintenance="true""#),
             (r#"with_quorum="true""#, r#"with_quorum="false""#),
             (r#"managed="true""#, r#"managed="false""#),
