@@ -55,7 +55,10 @@ pub fn keep_rules(instance: &Instance, hba: &Hba) -> Option<Flaw> {
         true => Ok(()),
         false if !instance.is_managed() => Err(io::Error::other(PAUSED)),
         false => {
-            hba.restore(instance).map(|is_loaded| is_loaded.then(|| reload(instance)).unwrap_or_default())
+            if hba.restore(instance)? {
+                reload(instance);
+            }
+            Ok(())
         }
     };
     repair().err().map(|it| Flaw::new(FlawKind::Rules, it))
