@@ -10,7 +10,7 @@
 {#if stores.length}
   <Card title="Data">
     <ul class="list stores">
-      {#each stores as it}
+      {#each stores as it, place (place)}
         <li>
           <span>
             <a href={linkTo('resource', it.id)}><b>{it.name}</b></a>
@@ -18,14 +18,14 @@
             {#if it.summary}<span class="pill {it.summary[0]}">{it.summary[1]}</span>{/if}
           </span>
           <span class="grow">
-            {#each it.copies as copy}
+            {#each it.copies as copy (copy.node)}
               <span class="bar">
                 <a href={linkTo('node', copy.node)}>{copy.node}</a>
                 <span class={copy.tone}>{copy.text}</span>
                 {#if copy.progress !== null}<progress aria-label="Progress on {copy.node}" value={copy.progress} max="100"></progress>{/if}
               </span>
             {/each}
-            {#each it.file_systems as { directory, used_percent, text, is_nearly_full }}
+            {#each it.file_systems as { directory, used_percent, text, is_nearly_full }, index (index)}
               <span class="bar">
                 <code>{directory}</code>
                 <span class={is_nearly_full ? 'bad' : 'quiet'}>{text}{is_nearly_full ? ', nearly full' : ''}</span>
