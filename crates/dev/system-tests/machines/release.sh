@@ -15,7 +15,9 @@ if [ ! -d "$cache" ]; then
     (
         cd "$work"
         export CARGO_TARGET_DIR=$work/target CARGO_PROFILE_DEV_DEBUG=false CARGO_INCREMENTAL=0
-        cargo build --locked -p systole -p xtask
+        crates=(-p systole -p xtask)
+        if grep -qx 'name = "postgresql-agent"' Cargo.lock; then crates+=(-p postgresql-agent); fi
+        cargo build --locked "${crates[@]}"
         SYSTOLE_TEST_BINARY=$work/target/debug/systole target/debug/xtask dist --out "$work/packages"
     )
     mv -T "$work/packages" "$cache"
