@@ -1,6 +1,6 @@
 //! The words of a message. The past comes from the [`Story`] of `systole incidents`, and the present from `systole status`.
 
-use super::{Case, Condition, Entry, FAILURE, History, MEMORY, Observed, Story, Trouble, is_task};
+use super::{Case, Condition, Entry, FAILURE, History, MAX_KEYS, MEMORY, Observed, Story, Trouble, is_task};
 
 const NO_STORY: &str = "not known yet";
 const SEE_INCIDENTS: &str = "'systole incidents' shows what has happened";
@@ -92,15 +92,17 @@ impl Case<'_> {
         let story = own.or_else(|| (!blamed.is_empty()).then(|| history.story(&[], &blamed, since))?);
         let is_untold = needs_story && story.as_ref().is_none_or(|it| it.is_open);
         let entry = self.entry(event, summary, self.with_present(story, needs_story));
-        let (key, sent) = (self.key(), self.recent_messages());
+        let (keys, sent) = ([Some(self.key()), self.key_of_move()], self.recent_messages());
         let left = self.record.hosts.first().filter(|_| self.has_moved()).cloned();
         let incident = self.record.incident.get_or_insert_default();
         incident.needs_end |= event != "restarted" || condition != Condition::Up;
         incident.untold_since = is_untold.then_some(since);
         (incident.sent, incident.last_sent, incident.left) =
             (sent + 1, self.now, left.or(incident.left.take()));
-        if !incident.keys.contains(&key) && incident.keys.len() < 16 {
-            incident.keys.push(key);
+        for key in keys.into_iter().flatten() {
+            if !incident.keys.contains(&key) && incident.keys.len() < MAX_KEYS {
+                incident.keys.push(key);
+            }
         }
         self.settle();
         entry

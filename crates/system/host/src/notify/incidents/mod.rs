@@ -1,7 +1,7 @@
 //! Decides when a service deserves a message. It does no IO, and all times are epoch seconds.
 //!
 //! A change is announced once it has lasted a little. An incident ends after a calm period, which grows if its cause keeps coming
-//! back. Within an incident, each further message needs a state that has lasted longer.
+//! back. Within an incident, each further message needs a state that has lasted longer, unless a separate fault has interrupted the service.
 
 mod entries;
 #[cfg(test)]
@@ -24,6 +24,9 @@ const MAX_FIRST_DELAY: i64 = 45;
 
 /// An incident has so many messages before the delays grow, besides the last one.
 const PROMPT_MESSAGES: u32 = 2;
+
+/// An incident tells so many faults and moves apart.
+const MAX_KEYS: usize = 16;
 
 const CALM: i64 = 20;
 const MAX_DELAY: i64 = 600;
@@ -394,6 +397,11 @@ impl Case<'_> {
         key.map_or("unknown", String::as_str).to_owned()
     }
 
+    /// The same for each move away from the same hosts.
+    fn key_of_move(&self) -> Option<String> {
+        self.has_moved().then(|| format!("left {}", self.record.hosts.join(" ")))
+    }
+
     /// The messages of the incident that count against the next one.
     fn recent_messages(&self) -> u32 {
         let key = self.key();
@@ -402,9 +410,17 @@ impl Case<'_> {
                 || self.pending.interruptions > 1 && it.keys.contains(&key)
         };
         let sent = self.record.incident.as_ref().filter(counts).map_or(0, |it| it.sent);
-        let is_new_outage = self.seen.condition == Condition::Down
-            && self.record.incident.iter().all(|it| !it.keys.contains(&key));
-        if is_new_outage { sent.min(1) } else { sent }
+        let is_new = |key: &String| {
+            self.record.incident.iter().all(|it| !it.keys.contains(key) && it.keys.len() < MAX_KEYS)
+        };
+        let is_down = self.seen.condition == Condition::Down;
+        let was_running = self.record.condition < Condition::Down;
+        match () {
+            () if was_running && (is_down || self.is_interrupted()) && is_new(&key) => 0,
+            () if was_running && self.key_of_move().is_some_and(|it| is_new(&it)) => sent.min(1),
+            () if is_down && is_new(&key) => sent.min(1),
+            () => sent,
+        }
     }
 
     fn is_due(&self, slack: i64) -> bool {

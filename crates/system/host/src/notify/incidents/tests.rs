@@ -7,9 +7,9 @@ impl History for Option<Story> {
     }
 }
 
-/// Each step is `SECONDS CONDITION HOST [WORD...]`; `failed` is a failure at its beginning, `fault` one of the node n1, and `takeover` a
-/// new tracker. With `restarted`, the service has a later start. `work` and `roll` are planned work. With `:request`, `:join` or `:loss`,
-/// the record has such an incident.
+/// Each step is `SECONDS CONDITION HOST [WORD...]`; `failed` is a failure at its beginning, `fault` one of the node n1 (with `second`,
+/// of n2), and `takeover` a new tracker. With `restarted`, the service has a later start. `work` and `roll` are planned work.
+/// With `:request`, `:join` or `:loss`, the record has such an incident.
 fn entries(steps: &str) -> Vec<Entry> {
     let (mut tracker, mut records, mut now, mut failure, mut sent) =
         (Tracker::default(), BTreeMap::new(), 1000, None, Vec::new());
@@ -26,6 +26,7 @@ fn entries(steps: &str) -> Vec<Entry> {
         let condition = conditions.iter().find(|it| has(it.0)).map_or(Condition::Up, |it| it.1);
         failure = has("failed").then(|| Failure { at: now, resource: "web".to_owned() }).or(failure);
         tracker = if has("takeover") { Tracker::default() } else { tracker };
+        let node = if has("second") { "n2" } else { "n1" };
         let seen = Observed {
             name: "web".to_owned(),
             condition,
@@ -33,12 +34,12 @@ fn entries(steps: &str) -> Vec<Entry> {
             parts: vec!["web".to_owned()],
             started: Some(has("restarted").into()),
             is_ready: condition == Condition::Up,
-            trouble: (condition != Condition::Up).then(|| trouble("n1")),
+            trouble: (condition != Condition::Up).then(|| trouble(node)),
             is_fault: has("fault") && condition != Condition::Up,
             is_starting: has("starting"),
             failure: failure.clone(),
         };
-        let faults = BTreeMap::from_iter(has("fault").then(|| ("n1".to_owned(), trouble("n1"))));
+        let faults = BTreeMap::from_iter(has("fault").then(|| (node.to_owned(), trouble(node))));
         let work =
             [("roll", Work::Running), ("work", Work::Recent)].iter().find(|it| has(it.0)).map(|it| it.1);
         let nodes = Nodes { faults, work: work.unwrap_or_default() };
@@ -167,10 +168,30 @@ fn flapping_does_not_flood() {
         "15 down - fault, 15 up n1",
         "12 lone n1 fault, 12 up n1",
         "12 up n2 failed, 12 up n1 failed",
+        "12 lone n2 fault, 12 lone n1 fault second",
     ] {
         let sent = events(&format!("{}, 700 up n1", [cycle; 30].join(", ")));
         assert!((2..=6).contains(&sent.split(' ').count()) && sent.ends_with("resolved"), "{cycle}: {sent}");
     }
+}
+
+#[test]
+fn a_separate_failover_is_not_held_back() {
+    let after = |steps| events(&format!("40 down - fault, 20 lone n2 fault, {steps}"));
+    assert_eq!(after("10 up n2, 4 down - fault second, 10 lone n1 fault second"), "down moved moved");
+    assert_eq!(after("10 up n2, 10 lone n1 fault second takeover"), "down moved moved");
+    assert_eq!(after("10 down - fault second, 10 lone n3 fault second"), "down moved down moved");
+    assert_eq!(after("1 down - failed, 10 lone n2 fault"), "down moved restarted");
+    assert_eq!(after("10 lone n3 fault"), "down moved moved", "its cause was not seen");
+    assert_eq!(
+        events("30 lone n1 failed, 30 lone n1 failed, 10 lone n2 failed"),
+        "restarted restarted moved"
+    );
+    assert_eq!(
+        events("30 unknown - fault second, 30 down - fault, 30 lone n2 fault, 60 up n2"),
+        "unknown down resolved",
+        "one outage, whose reason changes"
+    );
 }
 
 #[test]
