@@ -61,7 +61,11 @@ pub(super) fn of(all: &[Incident], resources: &[String], nodes: &[String], since
             || it.failure && it.time_ms > since_ms && (is_about(&it.cause, resources) || names_node(it))
     };
     let own = Vec::from_iter(all.iter().filter(concerns));
-    let first = own.iter().find(|it| origin(it) == Origin::Unplanned).or(own.first())?;
+    // a failure that has interrupted nothing, such as a standby's, is not the cause of a later outage
+    let unplanned = || own.iter().filter(|it| origin(it) == Origin::Unplanned);
+    let first = unplanned().find(|it| it.outages.iter().any(|it| is_own(&it)));
+    let first = first.or(unplanned().next()).or(own.first())?;
+    let later = own.iter().filter(|it| it.time_ms >= first.time_ms);
     // a planned outage counts only if the first failure has come during it
     let outages = own.iter().flat_map(|it| it.outages.iter().filter(is_own));
     let outages = Vec::from_iter(outages.filter(|it| it.ended_ms.is_none_or(|end| end >= first.time_ms)));
@@ -72,7 +76,7 @@ pub(super) fn of(all: &[Incident], resources: &[String], nodes: &[String], since
         cause: plain(&first.cause),
         recovery: plain(&recovery(&own, first, resources, is_open)),
         downtime: downtime(&outages),
-        error: own.iter().rev().find_map(|it| start_error(it, resources)).unwrap_or_default(),
+        error: later.rev().find_map(|it| start_error(it, resources)).unwrap_or_default(),
         advice: plain(first.prevention.first().map_or("", String::as_str)),
         is_open,
     })
@@ -137,7 +141,7 @@ mod tests {
     /// `start web n1` is short for the result of that operation. The service consists of `web`.
     fn story(journal: &str, since_ms: u64) -> Option<Story> {
         let expand = |line: &str| match Vec::from_iter(line.split_whitespace())[..] {
-            [time, action @ ("start" | "stop" | "monitor"), id, node, ref more @ ..] => {
+            [time, action @ ("start" | "stop" | "promote" | "monitor"), id, node, ref more @ ..] => {
                 format!(
                     "{time} operation_done action={action} resource={id} node={node} {}\n",
                     more.join(" ")
@@ -166,6 +170,19 @@ mod tests {
             "{told:?}"
         );
         assert!(story(LOSS, 7000).is_none());
+    }
+
+    #[test]
+    fn the_failure_of_a_standby_is_not_the_cause_of_a_later_outage() {
+        let standby = "1 start web node1
+            2 start web node2
+            3 promote web node2
+            500 monitor web node1 interval=1000 failed=true
+            600 stop web node1";
+        assert!(story(standby, 0).unwrap().cause.starts_with("web failed on node1"));
+        let loss = LOSS.split_once('\n').unwrap().1;
+        let told = story(&format!("{standby}\n{loss}\n7000 promote web node1"), 0).unwrap();
+        assert_eq!(told.cause, "node2 was lost");
     }
 
     #[test]
