@@ -1,6 +1,6 @@
 //! The messages of `systole notify` for a row, as a mail server and a webhook on the cluster's network receive them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
 use std::process::Child;
@@ -112,6 +112,31 @@ impl Inbox {
     /// The texts of the webhook calls since this time, each on one line.
     pub fn texts(&self, since: u64, truth: &Truth) -> Vec<String> {
         self.calls(since, truth).iter().map(|it| it.text.replace('\n', " ")).collect()
+    }
+
+    /// What is wrong with the messages since a host has lost its power. Tasks, such as `service/sync`, are left out.
+    pub fn fault_of_loss(&self, host: &str, since: u64) -> Option<String> {
+        let (mut ids, mut entries) = (BTreeSet::new(), Vec::new());
+        for call in self.lines("webhook", since) {
+            let services = call["services"].as_array().into_iter().flatten();
+            let own = Vec::from_iter(services.filter(|it| !it["service"].to_string().contains('/')).cloned());
+            if !own.is_empty() {
+                ids.insert(call["id"].to_string());
+                entries.extend(own);
+            }
+        }
+        let cause = |it: &Value| it["cause"].as_str().unwrap_or_default().to_owned();
+        let is_true = |it: &Value| {
+            let first = cause(it).split("; now: ").next().unwrap_or_default().to_owned();
+            first.starts_with(host) && ["lost", "rebooted"].iter().any(|it| first.contains(it))
+        };
+        let is_outage = |it: &Value| ["down", "moved", "restarted"].iter().any(|event| it["event"] == *event);
+        let is_wrong = |it: &&Value| is_outage(it) && !is_true(it) && !cause(it).starts_with("not known yet");
+        match entries.iter().find(is_wrong) {
+            Some(it) => Some(format!("{host} has lost its power, but a message says: {it}")),
+            None if !entries.iter().any(is_true) => Some(format!("no message says that {host} was lost")),
+            None => (ids.len() > MOST).then(|| format!("the loss of {host} has sent {} messages", ids.len())),
+        }
     }
 
     /// Waits until each incident since `since` has ended, and each message has come as mail too. Returns what is missing.

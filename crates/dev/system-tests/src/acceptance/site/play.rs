@@ -40,6 +40,8 @@ struct Player<'a, 'd> {
     prelude: String,
     /// The jobs that are not undone yet, each with its node.
     done: Vec<(String, String)>,
+    /// The host that has lost its power, and when, until its messages are judged.
+    loss: Option<(String, u64)>,
     grades: Grades,
 }
 
@@ -55,7 +57,8 @@ pub fn play(
     row: &Row,
 ) -> io::Result<Grades> {
     let prelude = format!(". \"$TESTS/acceptance/site/common.sh\"; . \"$TESTS/acceptance/{layout}.sh\"");
-    let mut player = Player { driver, inbox, site, prelude, done: Vec::new(), grades: Grades::default() };
+    let mut player =
+        Player { driver, inbox, site, prelude, done: Vec::new(), loss: None, grades: Grades::default() };
     let began = now();
     player.driver.say(&format!("row {}", row.name));
     row.phases.iter().try_for_each(|it| player.phase(it))?;
@@ -65,8 +68,7 @@ pub fn play(
             row.name, player.grades.findings
         ))
     })?;
-    let missing = inbox.await_end(player.driver, began)?;
-    player.grades.judge(Check::WrongOutcome, missing);
+    player.await_end(began)?;
     player.messages(began).iter().for_each(|it| println!("  message: {it}"));
     let truth = player.driver.observer.truth().clone();
     let tolerance = Tolerance { timing: 0, shortest_loss: 0, restarts_disturb: false };
@@ -171,6 +173,16 @@ impl Player<'_, '_> {
         Ok(())
     }
 
+    /// Waits for the end of each incident since this time, and judges the messages about a power loss.
+    fn await_end(&mut self, since: u64) -> io::Result<()> {
+        let missing = self.inbox.await_end(self.driver, since)?;
+        self.grades.judge(Check::WrongOutcome, missing);
+        if let Some((host, began)) = self.loss.take() {
+            self.grades.judge(Check::UnnamedCause, self.inbox.fault_of_loss(&host, began));
+        }
+        Ok(())
+    }
+
     /// Applies what the status prints, until it says that the site can fail over.
     fn becomes_ready(&mut self, remedy: Remedy) -> io::Result<bool> {
         if remedy == Remedy::Nothing {
@@ -245,6 +257,7 @@ impl Player<'_, '_> {
             }
             // the host stays off until then, or there might be nothing left to report
             self.judge_report(began, "")?;
+            self.loss = Some((host, began));
             if !left.is_empty() {
                 self.boot()?;
                 self.verify()?;
@@ -252,8 +265,7 @@ impl Player<'_, '_> {
                     break;
                 }
                 // or the next loss would continue this incident
-                let missing = self.inbox.await_end(self.driver, began)?;
-                self.grades.judge(Check::WrongOutcome, missing);
+                self.await_end(began)?;
             }
         }
         Ok(())
