@@ -40,6 +40,20 @@ lacks() {
 # silent COMMAND...: it succeeds, and has no standard output.
 silent() { lacks . "$@"; }
 
+# is_sample FILE: the file has the text of standard input, which is a sample from the manual. Durations, sizes, dates, the DC and
+# the progress lines 'Waiting for ...' may differ. A line '...' in the sample stands for any number of lines.
+is_sample() {
+    local sample pattern
+    local mask='/^Waiting for .*[.]{3}$/d; s/ [(]DC[)]//
+        s/[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8}|[0-9]{8}[T-][0-9]{6}|\b[A-Z][a-z]{2} [0-9]{2}:[0-9]{2}\b/DATE/g
+        s/\b[0-9][0-9.]* (m?s|min|[kKMG]i?B)\b/AMOUNT/g; s/(AMOUNT |AMOUNT to |up to )+AMOUNT/AMOUNT/g'
+    sample=$(cat)
+    pattern=$(sed -E "$mask" <<<"$sample" | sed -E 's/^[.]{3}$/(.*\\n)*/; t; s/.*/\\Q&\\E\\n/' | tr -d '\n')
+    grep -Pzq "\\A$pattern\\z" <(sed -E "$mask" "$1") && return
+    printf '%s\n' 'the manual shows:' "$sample" 'the output is:' "$(cat "$1")"
+    return 1
+}
+
 # await COMMAND...: repeats it until it succeeds, for up to PATIENCE seconds. The pause grows, unless PAUSE is set.
 # Programs are expensive on VMs, so the pause starts none, and there it follows the command's time.
 await() {

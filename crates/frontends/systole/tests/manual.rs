@@ -14,6 +14,8 @@
 //! | `actions: stop A, start A` | the cluster becomes idle after exactly these changes of role |
 //! | `expect: A=node1,node2:Promoted B=` | once the cluster is idle, these resources run exactly there |
 //!
+//! A `text` block is a sample of output: its first line is `$ COMMAND`, and the command must print exactly the other lines.
+//!
 //! Agents are stubs. `MANUAL_AGENTS=/usr/lib` reads the metadata of the installed ones instead.
 
 // scenario tests touch files and processes: that is what they are for

@@ -3,6 +3,9 @@
 //! In a guide, the comment `<!-- step: install -->` names the fenced block on the next line. In a script,
 //! `node1,node2$ {{postgresql install}}` runs that block of `postgresql.md`, and `{{postgresql install node1=node2}}` replaces a
 //! text in it first. The line `include FILE` inserts a file from the script's folder, and takes replacements too.
+//!
+//! Other pages are named relative to that folder, as in `{{../getting-started add}}`. To compare a block of output with the
+//! program, give it to the shell function `is_sample`.
 
 use std::path::Path;
 use std::{fs, io};

@@ -48,6 +48,13 @@ impl Cluster {
         self.shell("crm_verify -V -x cib.xml").map(drop)
     }
 
+    /// Runs a command, which must print exactly these lines, apart from empty ones.
+    pub fn sample(&self, command: &str, lines: &[&str]) -> Result<(), String> {
+        let printed = self.shell(command)?;
+        let printed: Vec<&str> = printed.lines().filter(|line| !line.is_empty()).collect();
+        compare(&lines.join("\n"), &printed.join("\n"))
+    }
+
     /// Carries out one comment of a page.
     pub fn directive(&mut self, name: &str, argument: &str) -> Result<(), String> {
         match name {

@@ -12,6 +12,8 @@ enum Step<'a> {
     /// One script per dialect.
     Example([String; 2]),
     Directive(&'a str, &'a str),
+    /// A command, and the lines that it prints, without the empty ones.
+    Sample(&'a str, Vec<&'a str>),
 }
 
 /// The steps of a page with their line numbers. A code block that would not be run is an error.
@@ -19,6 +21,13 @@ fn parse(page: &str) -> Result<Vec<(usize, Step<'_>)>, String> {
     let mut steps = Vec::new();
     let mut lines = (1..).zip(page.lines()).filter(|(_, line)| !line.is_empty()).peekable();
     while let Some(&(number, line)) = lines.peek() {
+        if line == "```text" {
+            let mut block = lines.by_ref().map(|(_, line)| line).skip(1).take_while(|line| *line != "```");
+            let command = block.next().and_then(|line| line.strip_prefix("$ "));
+            let command = command.ok_or(format!("{number}: the sample has no command"))?;
+            steps.push((number, Step::Sample(command, block.collect())));
+            continue;
+        }
         if line.trim_start().starts_with("```") || line.starts_with("    ") {
             let [pcs, crm] = DIALECTS.map(|dialect| {
                 let block: Vec<&str> =
@@ -61,6 +70,7 @@ fn run(page: &str) -> Result<(), String> {
                 }
                 Step::Example(scripts) => cluster.example(&scripts[dialect]),
                 Step::Directive(name, argument) => cluster.directive(name, argument),
+                Step::Sample(command, lines) => cluster.sample(command, lines),
             };
             result.map_err(|error| format!("{line}: {}: {error}", DIALECTS[dialect]))?;
         }
@@ -93,7 +103,8 @@ fn wrong_examples_are_reported() {
     let page = "<!-- resources: A -->\n\
         ```sh\n# pcs\npcs constraint location A prefers node3=50\n```\n\
         ```sh\n# crm\ncrm configure location near A 50: node3\n```\n\
-        <!-- expect: A=node3 -->";
+        <!-- expect: A=node3 -->\n\
+        ```text\n$ echo one; echo two\none\ntwo\n```";
     run(page).unwrap();
     for (right, wrong, message) in [
         ("prefers", "likes", "2: pcs: "),
@@ -103,6 +114,8 @@ fn wrong_examples_are_reported() {
         ("expect: A=node3", "actions: stop A", "found \"start A\""),
         ("expect", "event", "no check follows"),
         ("resources", "resource", "unknown directive"),
+        ("\ntwo", "", "found \"one\\ntwo\""),
+        ("$ echo", "echo", "the sample has no command"),
     ] {
         let error = run(&page.replace(right, wrong)).unwrap_err();
         assert!(error.contains(message), "{wrong}: {error}");
