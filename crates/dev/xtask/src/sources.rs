@@ -133,7 +133,7 @@ fn is_used(root: &Path, test: &str, file: &str) -> bool {
     }
     let types_pages = || {
         let script = root.join(format!("crates/dev/system-tests/{}.txt", test.replace("::", "/")));
-        std::fs::read_to_string(script).is_ok_and(|text| text.contains("\npage "))
+        std::fs::read_to_string(script).is_ok_and(|text| text.contains("\npage ") || text.contains("{{../"))
     };
     !is_document(file) || is_on_packages(test) && (file.starts_with("docs/guides/") || types_pages())
 }
@@ -217,6 +217,7 @@ mod tests {
             ("random::seed1-3x100", "crates/analysis/grader/src/lib.rs", false),
             ("random::seed1-3x100", "docs/guides/postgresql.md", true),
             ("machines::setup", "README.md", true),
+            ("machines::first-cluster", "docs/getting-started.md", true),
             ("machines::galera", "README.md", false),
             ("machines::galera", "docs/guides/galera.md", true),
         ] {

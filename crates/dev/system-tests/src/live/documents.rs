@@ -36,8 +36,14 @@ pub struct Reader<'a> {
 }
 
 /// Pages and folders that `other pages` skips: other tests run their examples, or they are for developers.
-const SKIPPED: [&str; 5] =
-    [super::adopt::UPGRADE_PAGE, "docs/concepts.md", "docs/configure", "docs/guides", "docs/internals"];
+const SKIPPED: [&str; 6] = [
+    super::adopt::UPGRADE_PAGE,
+    "docs/concepts.md",
+    "docs/configure",
+    "docs/getting-started.md",
+    "docs/guides",
+    "docs/internals",
+];
 
 /// The pages in `docs` and its folders, except those in [`SKIPPED`].
 fn names() -> io::Result<Vec<String>> {

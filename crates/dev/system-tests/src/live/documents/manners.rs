@@ -78,19 +78,14 @@ const MANNERS: &[Manner] = &[
     Manner { page: "README.md", begins: "cargo ", hosts: &[HERE], ..PLAIN },
     Manner { page: "README.md", begins: "systole status", file: Some("/root/sample-output"), ..PLAIN },
     Manner { page: "README.md", begins: "systole incidents", file: Some("/root/sample-output"), ..PLAIN },
+    // `database::readme` continues with this block, on machines that have PostgreSQL
+    Manner { page: "README.md", begins: "apt install postgresql", file: Some("/root/for-database"), ..PLAIN },
     Manner { page: "README.md", begins: "apt install", hosts: ALL, at_once: true, ..PLAIN },
     Manner { page: "README.md", begins: "systole demo", says: Some("WEB"), ..PLAIN },
     Manner { page: "README.md", begins: "eval \"$(systole demo env)", beside: true, ..PLAIN },
     Manner { page: "README.md", begins: "systole cluster join", hosts: &["node2", "node3"], ..PLAIN },
     Manner { page: "README.md", begins: "systole fence setup none", after: &[SETTLED, SERVED], ..PLAIN },
     Manner { page: "README.md", begins: "systole roll", answers: "y\n", after: &[SERVED, BACK], ..PLAIN },
-    Manner {
-        page: "docs/getting-started.md",
-        begins: "systole roll",
-        answers: "y\n",
-        after: &[SERVED, BACK],
-        ..PLAIN
-    },
     Manner { page: "docs/operate/patching.md", begins: "install -D", hosts: ALL, ..PLAIN },
     Manner { page: "docs/operate/patching.md", begins: "systole", ..PLAIN },
     Manner { page: "docs/operate/patching.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
