@@ -154,8 +154,14 @@ fn options_are_stored_in_a_form_that_is_no_url() {
     assert!(Url::parse(str::from_utf8(webhook.stored().bytes()).unwrap(), "webhook").is_err());
     assert_eq!(webhook.shown_proxy().unwrap(), "http://proxy.test:3128");
     assert!(Webhook::from_stored(&"webhook-3 {}".into()).is_none());
+    let cut = ["a:p@secret#1@b:1", "a:p@secret/#1@b:1", "a:p@secret?1@b:1", "secret:12#3@b:1"];
+    assert!(
+        Webhook::new("https://a:p@secret#1@b/hook").is_err() && Webhook::new("https://b/hook#a@b").is_ok()
+    );
     for bad in
         ["socks5://a:secret@b", "a:secret@b:x", "http://a:secret/@b:1", "http://b:1/secret", "a:secret b@c"]
+            .into_iter()
+            .chain(cut)
     {
         assert!(!webhook.set_proxy(bad).unwrap_err().contains("secret"), "{bad}");
     }

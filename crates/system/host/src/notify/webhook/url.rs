@@ -35,7 +35,11 @@ impl Url {
                 "a {owner}'s URL has at most 2000 characters; percent-encode spaces and other special ones"
             ));
         }
-        let rest = rest.split('#').next().unwrap_or(rest);
+        let (rest, fragment) = rest.split_once('#').unwrap_or((rest, ""));
+        // a part of the password would become the host
+        if fragment.contains('@') && !rest.trim_end_matches('/').contains('/') {
+            return Err(format!("write a '#' in the {owner}'s password as %23"));
+        }
         let (authority, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
         let (login, authority) =
             authority.rsplit_once('@').map_or((None, authority), |(login, it)| (Some(login.to_owned()), it));
