@@ -31,6 +31,8 @@ pub(super) struct Cause {
     pub is_spent: bool,
     /// Its node is a member again.
     pub is_repaired: bool,
+    /// The words in its title with which a watch has reported the failure, if that was faster than the monitor.
+    pub alarm: Option<String>,
     /// What its title says about its nodes.
     pub predicate: Option<super::words::Predicate>,
 }

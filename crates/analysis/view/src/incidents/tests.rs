@@ -686,3 +686,31 @@ fn a_restart_loop_is_one_incident_with_all_of_its_outages() {
     assert_eq!(counts(&[2000, 4000]), [(1, 2); 2]);
     assert_eq!(counts(&[2000, 4000, 6000, 90_000]), [(3, 5), (1, 2)]);
 }
+
+#[test]
+fn a_loop_is_one_incident_whether_the_watch_or_the_monitor_notices_each_failure() {
+    let failure = |(time, alarm): (u64, &str)| {
+        let (stop, start) = (time + 100, time + 200);
+        format!(
+            "{time} monitor web node1 interval=1000 failed=true exit_reason=gone{alarm}
+            {stop} stop web node1\n{start} start web node1\n{start} settled\n"
+        )
+    };
+    let alarm = " detected_after=10 why=ended";
+    let failures = String::from_iter([(2000, alarm), (4000, ""), (6000, alarm), (8000, "")].map(failure));
+    let all = summary(&format!("1 start web node1\n2 settled\n{failures}"));
+    assert!(all.len() == 1 && all[0].starts_with("web failed on node1 (ended; monitor"), "{all:?}");
+}
+
+#[test]
+fn a_shutdown_is_the_cause_also_if_its_decision_is_on_record_before_it() {
+    let all = summary(
+        r#"1 start web node1
+        2 settled
+        9000 planned changes={"verb":"move","resource":"web","from":"node1","to":"node2","cause":{"kind":"shutdown","node":"node1"}}
+        9010 shutdown_requested node=node1
+        9500 stop web node1
+        9900 start web node2"#,
+    );
+    assert!(all.len() == 1 && all[0].starts_with("node1 requested shutdown; web down"), "{all:?}");
+}

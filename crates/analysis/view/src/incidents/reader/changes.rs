@@ -11,6 +11,11 @@ use crate::incidents::{Kind, Step, advice, words};
 
 impl<'r> Reader<'r> {
     pub(super) fn decision(&mut self, input: Option<&str>, changes: &'r [Change]) {
+        for change in changes {
+            if let Some(Blame::Node(node)) = &change.blame {
+                self.foresee_shutdown(node);
+            }
+        }
         let is_new =
             |it: &&Change| !self.context.fence_devices.contains(&it.resource) && !self.is_decided(it);
         let mut new = Vec::from_iter(changes.iter().filter(is_new));

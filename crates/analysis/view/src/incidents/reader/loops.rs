@@ -14,11 +14,12 @@ const LOOP: usize = 3;
 pub(super) fn fold(causes: Vec<Cause>, context: &Context) -> Vec<Cause> {
     let (mut runs, mut latest) = (Vec::<Vec<Cause>>::new(), BTreeMap::<String, usize>::new());
     for cause in causes {
-        let known = latest.get(&cause.incident.cause).copied();
+        let failure = without_alarm(&cause);
+        let known = latest.get(&failure).copied();
         match known.filter(|it| continues(&runs[*it], &cause, context)) {
             Some(index) => runs[index].push(cause),
             None => {
-                latest.insert(cause.incident.cause.clone(), runs.len());
+                latest.insert(failure, runs.len());
                 runs.push(vec![cause]);
             }
         }
@@ -26,6 +27,12 @@ pub(super) fn fold(causes: Vec<Cause>, context: &Context) -> Vec<Cause> {
     let mut all = Vec::from_iter(runs.into_iter().flat_map(joined));
     all.sort_by_key(|it| it.incident.time_ms);
     all
+}
+
+/// It is chance whether the watch or the monitor notices a failure first.
+fn without_alarm(cause: &Cause) -> String {
+    let title = &cause.incident.cause;
+    cause.alarm.as_ref().map_or_else(|| title.clone(), |it| title.replacen(&format!("({it}; "), "(", 1))
 }
 
 /// Only the last failure of a loop may have other consequences, such as a move.

@@ -3,7 +3,7 @@
 use super::{MEMORY, Reader};
 use crate::incidents::copies::End;
 use crate::incidents::monitoring::Pause;
-use crate::incidents::record::{Loss, Start};
+use crate::incidents::record::{Loss, Start, What};
 use crate::incidents::words::{self, Predicate};
 use crate::incidents::{Kind, advice};
 use crate::preview::duration;
@@ -260,6 +260,22 @@ impl<'r> Reader<'r> {
             let index = self.begin(Kind::Shutdown, &title, None, Some(name));
             let node = self.node(name);
             (node.state, node.incident) = (State::Leaving, Some(index));
+        }
+    }
+
+    /// A decision blames this node. If it has asked for its shutdown during a join, the DC has acted on that before it was on record.
+    pub(super) fn foresee_shutdown(&mut self, name: &str) {
+        let (facts, now) = (&self.record.facts, self.now);
+        let next = &facts[facts.partition_point(|it| it.time_ms < now)..];
+        let request =
+            next.iter().take_while(|it| it.time_ms <= now.saturating_add(TOGETHER)).find_map(|it| match &it
+                .what
+            {
+                What::ShutdownRequested { node, by } if node == name => Some((node, by)),
+                _ => None,
+            });
+        if let Some((node, by)) = request.filter(|_| self.trouble(name).is_none()) {
+            self.shutdown_requested(node, by);
         }
     }
 

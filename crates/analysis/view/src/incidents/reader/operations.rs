@@ -122,6 +122,9 @@ impl<'r> Reader<'r> {
         let known = recovery.or_else(|| self.sick_host(id, node, began).filter(|_| is_unanswered));
         known.into_iter().for_each(|index| self.step(index, &text, true));
         let index = known.unwrap_or_else(|| self.begin(Kind::Failure, &text, [id], Some(node)));
+        if known.is_none() {
+            self.causes[index].alarm = failure.alarm.as_ref().map(|it| self.context.mask.text(&it.1));
+        }
         if let Some(plan) = decided.filter(|it| *it != index) {
             self.name_plan(index, plan, it, &text);
         }
