@@ -222,6 +222,7 @@ impl<'a> Driver<'a> {
             }
             Deed::Unplug(time) => {
                 self.open(Kind::Split, on, None);
+                self.open(Kind::LostCarrier, on, None);
                 self.set_timer(*time, node, Timer::Heal);
                 return self.cluster.hosts_as::<Containers>()?.unplug(node);
             }
@@ -273,6 +274,9 @@ impl<'a> Driver<'a> {
         self.off.insert(node.to_owned());
         self.rebooting.remove(node);
         self.close(|it| it.hits(node) && matches!(it.kind, Kind::Split | Kind::Freeze | Kind::Reinstall));
+        // its boot ends an 'unplug' early
+        let is_cut = self.timers.iter().any(|it| it.1 == node && matches!(it.2, Timer::Heal));
+        self.close(|it| is_cut && it.hits(node) && it.kind == Kind::LostCarrier);
         self.timers.retain(|it| it.1 != node || matches!(it.2, Timer::Boot { .. }));
         boots_after.into_iter().for_each(|time| self.set_timer(time, node, Timer::Boot { starts_cluster }));
     }
@@ -351,7 +355,8 @@ impl<'a> Driver<'a> {
             };
             // it may just have been fenced
             outcome.or_else(|error| if self.cluster.hosts.is_on(node) { Err(error) } else { Ok(()) })?;
-            self.close(|it| it.kind == kind && it.hits(node));
+            let is_over = |it: Kind| it == kind || kind == Kind::Split && it == Kind::LostCarrier;
+            self.close(|it| is_over(it.kind) && it.hits(node));
             self.busy_until = now() + AFTERMATH;
         }
         if due.iter().any(|it| it.2 == Timer::FixFencing) {
