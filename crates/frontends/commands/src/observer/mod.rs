@@ -305,6 +305,14 @@ impl Scene<'_> {
         if let [host] = &service.hosts[..] { Some(on(host).unwrap_or(0)) } else { None }
     }
 
+    /// Why the cluster leaves this member stopped after a failure, if that is only because it is unmanaged.
+    fn abandoned<'s>(&self, member: &'s Service) -> Option<&'s Cause> {
+        let causes = || member.obstacles.iter().map(|it| &it.cause);
+        let is_unmanaged = causes().all(|it| matches!(it, Cause::Unmanaged { .. }) && !it.is_maintenance());
+        let has_failed = member.state == State::Disabled && self.last_failure(&[member]).is_some();
+        causes().next().filter(|_| is_unmanaged && has_failed)
+    }
+
     fn service(&self, name: &str, members: &[&Service], nodes: &Nodes) -> Observed {
         let is_among = |tops: &BTreeSet<String>| members.iter().any(|it| tops.contains(&it.top));
         let down = Vec::from_iter(
@@ -335,7 +343,7 @@ impl Scene<'_> {
             other => other.is_requested() || has_effect(other, OnNotify::Planned),
         };
         let is_lost = |node: &String| nodes.faults.contains_key(node);
-        let is_fault = causes.iter().filter(|it| !is_planned(it)).any(|it| match it {
+        let mut is_fault = causes.iter().filter(|it| !is_planned(it)).any(|it| match it {
             Cause::LastVote { missing } => {
                 let root = problem.and_then(|it| it.root.cause.as_ref());
                 missing.iter().any(is_lost) || root.is_some_and(|it| has_effect(it, OnNotify::LostVote))
@@ -345,7 +353,10 @@ impl Scene<'_> {
             other => other.is_fault() && !is_expected(other),
         });
         let is_idle = members.iter().all(|it| it.state == State::Disabled || it.is_unmonitored);
-        if is_idle || !is_fault && !causes.is_empty() && causes.iter().all(is_planned) {
+        // its address may still run
+        let is_off =
+            condition != Condition::Down && members.iter().any(|it| it.id == name && !it.should_run());
+        if is_idle || is_off || !is_fault && !causes.is_empty() && causes.iter().all(is_planned) {
             condition = Condition::Planned;
         }
         let of_cause = |it: &&Cause| Trouble {
@@ -354,6 +365,10 @@ impl Scene<'_> {
             advice: plain(&it.labelled_advice(Manager::Systole)),
         };
         let mut trouble = problem.map(|it| self.trouble(it)).or_else(|| causes.first().map(of_cause));
+        let abandoned = members.iter().find_map(|it| self.abandoned(it));
+        if let Some(cause) = abandoned.filter(|_| condition != Condition::Down) {
+            (condition, is_fault, trouble) = (Condition::Down, true, Some(of_cause(&cause)));
+        }
         // the missing nodes may have quorum without this one
         let has_rivals =
             self.live.quorum.as_ref().is_none_or(|it| {
@@ -374,7 +389,8 @@ impl Scene<'_> {
                 advice: "check the other nodes and the network; run 'systole status' on each".to_owned(),
             });
         }
-        let is_served = matches!(condition, Condition::Up | Condition::NoFailover | Condition::Planned);
+        let is_served =
+            !is_off && matches!(condition, Condition::Up | Condition::NoFailover | Condition::Planned);
         let hosts = BTreeSet::from_iter(members.iter().filter(|_| is_served).flat_map(|it| it.hosts.clone()));
         Observed {
             name: name.to_owned(),
@@ -385,7 +401,12 @@ impl Scene<'_> {
             is_ready: members.iter().all(|it| it.failover == Readiness::Ready),
             trouble: trouble.filter(|_| condition != Condition::Planned),
             is_fault,
-            is_starting: causes.iter().all(|it| matches!(it, Cause::Pending { .. } | Cause::Starting { .. })),
+            is_starting: abandoned.is_none()
+                && causes.iter().all(|it| matches!(it, Cause::Pending { .. } | Cause::Starting { .. })),
+            is_blocked: condition == Condition::Down
+                && causes
+                    .iter()
+                    .any(|it| matches!(it, Cause::Database { trouble: DatabaseTrouble::Blocked, .. })),
             failure: self.last_failure(members),
         }
     }

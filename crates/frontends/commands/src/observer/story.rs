@@ -73,7 +73,7 @@ pub(super) fn of(all: &[Incident], resources: &[String], nodes: &[String], since
     let has_join = own.iter().any(|it| origin(it) == Origin::Join);
     Some(Story {
         origin: if origin(first) == Origin::Request && has_join { Origin::Join } else { origin(first) },
-        cause: plain(&first.cause),
+        cause: plain(&cause(first)),
         recovery: plain(&recovery(&own, first, resources, is_open)),
         downtime: downtime(&outages),
         error: later.rev().find_map(|it| start_error(it, resources)).unwrap_or_default(),
@@ -82,21 +82,28 @@ pub(super) fn of(all: &[Incident], resources: &[String], nodes: &[String], since
     })
 }
 
-/// The fencings, the further failures, and the start or promotion that has ended the outage.
+/// With the request that the failed action has carried out, such as a change with a typo.
+fn cause(incident: &Incident) -> String {
+    let request = incident.steps.iter().find(|it| it.text.contains(" had followed from this: "));
+    request.map_or_else(|| incident.cause.clone(), |it| format!("{}; {}", incident.cause, it.text))
+}
+
+/// The fencings, the further failures, and the promotion and start that have ended the outage.
 fn recovery(own: &[&Incident], first: &Incident, resources: &[String], is_open: bool) -> String {
     let steps = own.iter().flat_map(|it| &it.steps).filter(|it| it.changes.is_empty());
     let later = own.iter().filter(|it| it.failure).map(|it| (it.time_ms, &*it.cause, true));
     let mut all = Vec::from_iter(steps.map(|it| (it.time_ms, &*it.text, it.failure)).chain(later));
     all.retain(|(time, text, _)| *time >= first.time_ms && !text.starts_with(&first.cause));
     all.sort_by_key(|it| it.0);
-    let has_word = |text: &str, words: [&str; 2]| text.split(' ').take(2).any(|it| words.contains(&it));
-    let last_start =
-        all.iter().rposition(|it| is_about(it.1, resources) && has_word(it.1, ["started", "promoted"]));
+    let has_word = |text: &str, words: &[&str]| text.split(' ').take(2).any(|it| words.contains(&it));
+    let last = |words| all.iter().rposition(|it| is_about(it.1, resources) && has_word(it.1, words));
+    let ends = [last(&["promoted"]), last(&["started", "promoted"])];
     let mut told: Vec<&str> = Vec::new();
     for (index, (_, text, is_failure)) in all.into_iter().enumerate() {
         let is_own_failure = is_failure && is_about(text, resources);
-        let matters =
-            is_own_failure || has_word(text, ["fenced", "fencing"]) || !is_open && Some(index) == last_start;
+        let matters = is_own_failure
+            || has_word(text, &["fenced", "fencing"])
+            || !is_open && ends.contains(&Some(index));
         if matters && !told.iter().any(|it| text.starts_with(it) || it.starts_with(text)) {
             told.push(text);
         }
@@ -183,6 +190,8 @@ mod tests {
         let loss = LOSS.split_once('\n').unwrap().1;
         let told = story(&format!("{standby}\n{loss}\n7000 promote web node1"), 0).unwrap();
         assert_eq!(told.cause, "node2 was lost");
+        let told = story(&format!("{standby}\n{loss}\n7000 promote web node1\n8000 start web node2"), 0);
+        assert!(told.unwrap().recovery.contains("web promoted on node1"));
     }
 
     #[test]

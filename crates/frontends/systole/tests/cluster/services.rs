@@ -63,6 +63,28 @@ fn status_the_list_and_the_messages_have_the_same_names() {
 }
 
 #[test]
+fn a_running_address_does_not_make_a_stopped_service_up_in_the_messages() {
+    use ::host::notify::incidents::Condition;
+    let daemon = Host::start(CONFIGURATION);
+    let live = client::Client::connect(daemon.socket()).unwrap().status().unwrap();
+    let observed = |change: &str, options: &str| {
+        let saved = cluster(&["primitive vip IPaddr2 params ip=192.0.2.1 op monitor interval=10; \
+            primitive shop systemd:shop op monitor interval=10; group shop-group vip shop; location l shop-group 9: node1"]);
+        let line =
+            format!("{change} && crm_simulate -x cib.xml -S {options} -O new.xml && mv new.xml cib.xml");
+        says(&saved.run(&line), 0, "");
+        let configuration = Configuration::new(xml::Document::parse(&saved.run("cat cib.xml").out).unwrap());
+        let view = commands::observer::Local::default().view_of(&configuration, &live);
+        let shop = view.services.into_iter().find(|it| it.name == "shop").unwrap();
+        (shop.condition, shop.is_fault, shop.hosts.len())
+    };
+    let (unmanage, crash) = ("pcs resource unmanage shop", "-i shop_monitor_10000@node1=7");
+    assert_eq!(observed(unmanage, crash), (Condition::Down, true, 0));
+    assert_eq!(observed(unmanage, "").2, 1);
+    assert_eq!(observed("pcs resource disable shop", ""), (Condition::Planned, false, 0));
+}
+
+#[test]
 fn json_keeps_its_rows_and_names_the_service_of_each() {
     let saved = cluster(&[SHOP, BY_HAND, DATABASE]);
     let pairs = |rows: &Value, id: &str| {

@@ -68,7 +68,7 @@ impl Message {
             text.extend(alike.iter().map(|it| format!("{}.\n", it.summary)));
             let distinct = |line: &dyn Fn(&Entry) -> String| {
                 let (lines, mut seen) = (Vec::from_iter(alike.iter().map(line)), BTreeSet::new());
-                let parts = lines.iter().flat_map(|it| it.split("; "));
+                let parts = lines.iter().flat_map(|it| clauses(it));
                 Vec::from_iter(parts.filter(|it| !it.is_empty() && seen.insert(*it))).join("; ")
             };
             let downtime = |it: &Entry| match alike.len() > 1 && !it.downtime.is_empty() {
@@ -91,6 +91,16 @@ impl Message {
     }
 }
 
+/// Splits at each semicolon outside of parentheses.
+fn clauses(text: &str) -> impl Iterator<Item = &str> {
+    let mut depth = 0_usize;
+    let ends = move |it: char| {
+        depth = (depth + usize::from(it == '(')).saturating_sub(usize::from(it == ')'));
+        it == ';' && depth == 0
+    };
+    text.split(ends).map(str::trim)
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Ledger {
@@ -107,9 +117,8 @@ impl Ledger {
     /// Gives the receivers that the other host knows to have got a message.
     pub fn merge(&mut self, other: &Ledger, now: i64) -> BTreeSet<String> {
         for (name, record) in &other.records {
-            if self.records.get(name).is_none_or(|known| known < record) {
-                self.records.insert(name.clone(), record.clone());
-            }
+            let merged = self.records.get(name).map_or_else(|| record.clone(), |known| known.merged(record));
+            self.records.insert(name.clone(), merged);
         }
         let mut reached = BTreeSet::new();
         for message in &other.messages {
@@ -123,6 +132,12 @@ impl Ledger {
         }
         self.prune(now);
         reached
+    }
+
+    /// A host that sees the whole cluster withdraws each "may be down" that is still waiting, which would read like a new fault.
+    pub fn withdraw_doubts(&mut self) {
+        let doubts = self.messages.iter_mut().filter(|it| it.entries.iter().all(|it| it.event == "unknown"));
+        doubts.for_each(|it| it.pending.clear());
     }
 
     pub fn prune(&mut self, now: i64) {
@@ -152,6 +167,27 @@ mod tests {
         let text = Message { id, at: 0, cluster, node, entries, pending: BTreeSet::new() }.text();
         let expected = "a has moved.\nb has moved.\nCause: n1 was lost\nRecovery: n1 fenced; a started on n2; b started on n2\nDowntime: a: 9 s; b: 9 s\n\n";
         assert!(text.starts_with(expected), "{text}");
+    }
+
+    #[test]
+    fn a_line_is_not_split_within_parentheses() {
+        assert_eq!(Vec::from_iter(clauses("a (b; c); d); e")), ["a (b; c)", "d)", "e"]);
+    }
+
+    #[test]
+    fn only_a_message_that_knows_nothing_is_withdrawn() {
+        let message = |events: &[&str]| Message {
+            id: String::new(),
+            at: 0,
+            cluster: String::new(),
+            node: String::new(),
+            entries: events.iter().map(|it| Entry { event: (*it).into(), ..Entry::default() }).collect(),
+            pending: ["a".to_owned()].into(),
+        };
+        let messages = vec![message(&["unknown"]), message(&["down", "unknown"]), message(&["moved"])];
+        let mut ledger = Ledger { messages, ..Ledger::default() };
+        ledger.withdraw_doubts();
+        assert_eq!(Vec::from_iter(ledger.messages.iter().map(|it| it.pending.len())), [0, 1, 1]);
     }
 
     #[test]

@@ -119,6 +119,9 @@ impl Shared {
         self.receivers.merge(&theirs.receivers);
         let reached = self.ledger.merge(&theirs.ledger, seconds());
         self.reached.extend(reached);
+        if self.quality == Quality::Full || theirs.leads == Some(Quality::Full) {
+            self.ledger.withdraw_doubts();
+        }
         match theirs.leads {
             Some(quality) => self.leaders.insert(theirs.host, (quality, Instant::now())),
             None => self.leaders.remove(&theirs.host),

@@ -91,7 +91,7 @@ impl Case<'_> {
         let blamed = Vec::from_iter(blamed.map(|it| it.0.clone()));
         let story = own.or_else(|| (!blamed.is_empty()).then(|| history.story(&[], &blamed, since))?);
         let is_untold = needs_story && story.as_ref().is_none_or(|it| it.is_open);
-        let entry = self.entry(event, summary, self.with_present(story, needs_story));
+        let entry = self.entry(event, summary, self.with_present(story, needs_story && !seen.is_blocked));
         let (keys, sent) = ([Some(self.key()), self.key_of_move()], self.recent_messages());
         let left = self.record.hosts.first().filter(|_| self.has_moved()).cloned();
         let incident = self.record.incident.get_or_insert_default();

@@ -111,6 +111,8 @@ pub struct Observed {
     pub is_fault: bool,
     /// It is down only until a start or promotion has finished.
     pub is_starting: bool,
+    /// It is down only because its commits wait for a standby. `systole incidents` has no record of that.
+    pub is_blocked: bool,
     pub failure: Option<Failure>,
 }
 
@@ -175,6 +177,25 @@ pub struct Record {
     incident: Option<Incident>,
     /// The keys of recent incidents, with the times of their ends.
     past: Vec<(String, i64)>,
+}
+
+impl Record {
+    /// The later of two hosts' records. A node that was cut off has missed the moves that the others have told meanwhile, and its
+    /// record would have them told again.
+    pub(super) fn merged(&self, other: &Record) -> Record {
+        let (earlier, later) = (self.min(other), self.max(other));
+        let has_missed_move = later.condition == Condition::Unknown
+            && earlier.condition != Condition::Unknown
+            && earlier.hosts != later.hosts
+            && later.started.is_some_and(|it| Some(it) <= earlier.started);
+        if !has_missed_move {
+            return later.clone();
+        }
+        // its own message needs an end too
+        let incident = earlier.incident.clone().or_else(|| later.incident.clone());
+        let incident = incident.map(|it| Incident { needs_end: true, ..it });
+        Record { changed: later.changed, version: later.version + 1, incident, ..earlier.clone() }
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -444,6 +465,8 @@ impl Case<'_> {
         let delay = match condition {
             Condition::Unknown => PARTIAL_DELAY,
             Condition::Down if is_certain && (sent >= PROMPT_MESSAGES || self.seen.is_starting) => 30,
+            // any change of the configuration counts as recent work
+            Condition::Down if !is_certain && self.seen.is_blocked && self.nodes.work < Work::Running => 30,
             _ if sent >= PROMPT_MESSAGES => doubled(60, sent - PROMPT_MESSAGES),
             Condition::NoFailover if !is_certain && self.nodes.work == Work::Running => MAX_DELAY,
             Condition::Down | Condition::NoFailover if !is_certain && condition > self.record.condition => {

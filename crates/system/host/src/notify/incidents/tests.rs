@@ -11,10 +11,13 @@ impl History for Option<Story> {
 /// of n2), and `takeover` a new tracker. With `restarted`, the service has a later start. `work` and `roll` are planned work.
 /// With `:request`, `:join` or `:loss`, the record has such an incident.
 fn entries(steps: &str) -> Vec<Entry> {
-    let (mut tracker, mut records, mut now, mut failure, mut sent) =
-        (Tracker::default(), BTreeMap::new(), 1000, None, Vec::new());
+    play(&mut BTreeMap::new(), 1000, &format!("10 up n1, {steps}"))
+}
+
+fn play(records: &mut BTreeMap<String, Record>, mut now: i64, steps: &str) -> Vec<Entry> {
+    let (mut tracker, mut failure, mut sent) = (Tracker::default(), None, Vec::new());
     let trouble = |key: &str| Trouble { key: key.to_owned(), text: key.to_owned(), advice: String::new() };
-    for step in ["10 up n1"].into_iter().chain(steps.split(", ")) {
+    for step in steps.split(", ") {
         let words = Vec::from_iter(step.split(' '));
         let has = |word: &str| words.contains(&word);
         let conditions = [
@@ -37,6 +40,7 @@ fn entries(steps: &str) -> Vec<Entry> {
             trouble: (condition != Condition::Up).then(|| trouble(node)),
             is_fault: has("fault") && condition != Condition::Up,
             is_starting: has("starting"),
+            is_blocked: has("blocked"),
             failure: failure.clone(),
         };
         let faults = BTreeMap::from_iter(has("fault").then(|| (node.to_owned(), trouble(node))));
@@ -52,7 +56,7 @@ fn entries(steps: &str) -> Vec<Entry> {
             ..Story::default()
         });
         for _ in 0..words[0].parse().unwrap() {
-            sent.extend(tracker.step(&mut records, std::slice::from_ref(&seen), &nodes, &mut story, now));
+            sent.extend(tracker.step(records, std::slice::from_ref(&seen), &nodes, &mut story, now));
             now += 1;
         }
     }
@@ -134,6 +138,14 @@ fn work_that_stalls_is_reported() {
 }
 
 #[test]
+fn blocked_commits_are_reported_also_after_other_work() {
+    assert_eq!(events("25 down - blocked work, 60 up n1 work"), "");
+    assert_eq!(events("100 down - blocked roll, 60 up n1 work"), "");
+    let sent = entries("35 down - blocked work");
+    assert_eq!(Vec::from_iter(sent.iter().map(|it| (&*it.event, &*it.cause))), [("down", "n1")]);
+}
+
+#[test]
 fn an_outage_has_a_message_and_an_end() {
     assert_eq!(events("4 down - fault, 900 lone n2 fault, 60 up n2"), "moved resolved");
     assert_eq!(events("60 down - fault, 60 lone n2 fault, 60 up n2"), "down moved resolved");
@@ -198,6 +210,25 @@ fn a_separate_failover_is_not_held_back() {
 fn a_lasting_outage_is_reported_also_while_messages_are_held() {
     let sent = events(&format!("{}, 40 down - fault", ["12 up n2 failed, 12 up n1 failed"; 5].join(", ")));
     assert!(sent.ends_with("down"), "{sent}");
+}
+
+#[test]
+fn a_node_that_was_cut_off_does_not_repeat_a_move() {
+    let after_return = |of_majority: &str, then: &str| {
+        let sides = [of_majority, "40 unknown - fault"].map(|steps| {
+            let mut records = BTreeMap::new();
+            play(&mut records, 1000, &format!("10 up n1, {steps}"));
+            records.remove("web").unwrap()
+        });
+        let merged = sides[0].merged(&sides[1]);
+        assert!(sides.iter().all(|it| it.merged(&merged) == merged) && sides[1].merged(&sides[0]) == merged);
+        let sent = play(&mut [("web".to_owned(), merged)].into(), 1050, then);
+        Vec::from_iter(sent.into_iter().map(|it| it.event)).join(" ")
+    };
+    let back = "15 lone n2 restarted, 60 up n2 restarted";
+    assert_eq!(after_return("40 lone n2 fault restarted", back), "resolved");
+    assert_eq!(after_return("2 lone n2 fault restarted", back), "moved resolved", "nobody has told it yet");
+    assert_eq!(after_return("40 up n1", "60 up n1"), "resolved");
 }
 
 #[test]
