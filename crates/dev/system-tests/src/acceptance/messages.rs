@@ -128,7 +128,9 @@ impl Inbox {
         let cause = |it: &Value| it["cause"].as_str().unwrap_or_default().to_owned();
         let is_true = |it: &Value| {
             let first = cause(it).split("; now: ").next().unwrap_or_default().to_owned();
-            first.starts_with(host) && ["lost", "rebooted"].iter().any(|it| first.contains(it))
+            // a message about an earlier outage, which a job has caused, has the loss among its steps
+            let follows = it["recovery"].to_string().contains(&format!("{host} was lost"));
+            follows || first.starts_with(host) && ["lost", "rebooted"].iter().any(|it| first.contains(it))
         };
         let is_outage = |it: &Value| ["down", "moved", "restarted"].iter().any(|event| it["event"] == *event);
         let is_wrong = |it: &&Value| is_outage(it) && !is_true(it) && !cause(it).starts_with("not known yet");

@@ -100,7 +100,8 @@ fn recovery(own: &[&Incident], first: &Incident, resources: &[String], is_open: 
     let ends = [last(&["promoted"]), last(&["started", "promoted"])];
     let mut told: Vec<&str> = Vec::new();
     for (index, (_, text, is_failure)) in all.into_iter().enumerate() {
-        let is_own_failure = is_failure && is_about(text, resources);
+        let is_own_failure =
+            is_failure && (is_about(text, resources) || own.iter().any(|it| it.cause == text));
         let matters = is_own_failure
             || has_word(text, &["fenced", "fencing"])
             || !is_open && ends.contains(&Some(index));
@@ -192,6 +193,20 @@ mod tests {
         assert_eq!(told.cause, "node2 was lost");
         let told = story(&format!("{standby}\n{loss}\n7000 promote web node1\n8000 start web node2"), 0);
         assert!(told.unwrap().recovery.contains("web promoted on node1"));
+    }
+
+    #[test]
+    fn the_cause_of_a_second_outage_is_told_too() {
+        let crash = "1 start web node2
+            500 monitor web node2 interval=1000 failed=true
+            600 stop web node2
+            700 start web node2
+            800 settled";
+        let told = story(&format!("{crash}\n{}", LOSS.split_once('\n').unwrap().1), 0).unwrap();
+        assert!(
+            told.cause.starts_with("web failed") && told.recovery.starts_with("node2 was lost; "),
+            "{told:?}"
+        );
     }
 
     #[test]
