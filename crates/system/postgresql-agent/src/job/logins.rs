@@ -17,6 +17,23 @@ use crate::query::Access;
 const USUAL: Duration = seconds(10);
 const FAILING: Duration = seconds(3);
 
+/// Fewer failures in a row may be a restart, or a lost host that the cluster still shows. Three timeouts take 21 s.
+const ATTEMPTS: u32 = 3;
+
+/// The members to which the last login has failed, each with its first error and the number of failures.
+type Failing = BTreeMap<String, (Flaw, u32)>;
+
+/// Takes the errors of a round, and returns the flaws.
+fn count(failing: &mut Failing, errors: Vec<(String, String)>) -> Vec<Flaw> {
+    let mut earlier = std::mem::take(failing);
+    for (member, error) in errors {
+        let new = || (Flaw::new(FlawKind::Login, format!("{member} {error}")), 0);
+        let (flaw, times) = earlier.remove(&member).unwrap_or_else(new);
+        failing.insert(member, (flaw, times.saturating_add(1)));
+    }
+    failing.values().filter(|it| it.1 >= ATTEMPTS).map(|it| it.0.clone()).collect()
+}
+
 /// Why the login fails, if the cluster shows the member as working. Otherwise its own report says what is wrong.
 fn failure(instance: &Instance, member: &str) -> Option<String> {
     let error = instance.connect(member, Access::Replication, seconds(5)).err()?;
@@ -26,23 +43,32 @@ fn failure(instance: &Instance, member: &str) -> Option<String> {
 }
 
 pub fn run(instance: &Instance) {
-    let mut failing = BTreeMap::new();
+    let mut failing = Failing::new();
     // an earlier job's flaws stay until they are disproved
     for flaw in instance.flaws(Volatile::LoginFlaws) {
-        failing.extend(flaw.other_member().map(|it| (it.to_owned(), flaw.clone())));
+        failing.extend(flaw.other_member().map(|it| (it.to_owned(), (flaw.clone(), ATTEMPTS))));
     }
     loop {
         thread::sleep(if failing.is_empty() { USUAL } else { FAILING });
-        let (earlier, mut flaws) = (std::mem::take(&mut failing), Vec::new());
-        for member in instance.database.names().into_iter().filter(|it| *it != instance.name) {
-            let Some(error) = failure(instance, &member) else { continue };
-            // one failure may be a restart that the cluster does not show yet
-            let known = earlier.get(&member).cloned();
-            flaws.extend(known.clone());
-            let flaw = known.unwrap_or_else(|| Flaw::new(FlawKind::Login, format!("{member} {error}")));
-            failing.insert(member, flaw);
-        }
+        let others = instance.database.names().into_iter().filter(|it| *it != instance.name);
+        let errors = others.filter_map(|member| failure(instance, &member).map(|error| (member, error)));
+        let flaws = count(&mut failing, errors.collect());
         // the next round tries again
         let _ = instance.set_flaws(Volatile::LoginFlaws, &flaws);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_three_failures_in_a_row_are_a_flaw() {
+        let mut failing = Failing::new();
+        let flaws = [true, true, false, true, true, true, true, false].map(|fails| {
+            let errors = Vec::from_iter(fails.then(|| ("n1".to_owned(), "no answer".to_owned())));
+            count(&mut failing, errors).len()
+        });
+        assert_eq!(flaws, [0, 0, 0, 0, 0, 1, 1, 0]);
     }
 }
