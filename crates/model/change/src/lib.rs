@@ -14,6 +14,7 @@ pub mod constraints;
 pub mod corosync;
 pub mod creation;
 pub mod definitions;
+pub mod disks;
 pub mod environment;
 pub mod findings;
 pub mod groups;

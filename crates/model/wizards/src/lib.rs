@@ -13,7 +13,7 @@ pub use catalog::{
     ALL, SERVICE, SERVICE_SETTINGS, UnitNeeds, gateway_id, gateway_parts, service_address, service_parts,
     service_settings,
 };
-pub use catalog::{DatabaseParts, database_parts, only_on};
+pub use catalog::{DatabaseParts, DiskParts, database_parts, only_on};
 pub use parts::NO_SOURCE;
 
 use change::{Change, Pair};

@@ -34,18 +34,22 @@ pub struct Reply {
 pub enum Job {
     /// List the files of units that are not resources yet. `nodes` are the names of all nodes.
     ListFiles { units: Vec<String>, nodes: Vec<String> },
+    /// A step of `systole disk`.
+    Disk { service: String, task: crate::disk::Task },
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum Outcome {
     /// Between hosts, each item has the digests of its content. The command gets only the items' `versions`.
     Files(Vec<(ComparedItem, Vec<String>)>),
+    Disk(crate::disk::Answer),
 }
 
 impl Job {
     pub fn only_reads(&self) -> bool {
         match self {
             Job::ListFiles { .. } => true,
+            Job::Disk { task, .. } => task.only_reads(),
         }
     }
 
@@ -53,6 +57,7 @@ impl Job {
     pub(crate) fn timeout(&self) -> u64 {
         match self {
             Job::ListFiles { .. } => 2 * SEARCH_TIMEOUT.as_secs(),
+            Job::Disk { task, .. } => task.timeout(),
         }
     }
 }
@@ -64,6 +69,7 @@ impl fmt::Display for Job {
             Job::ListFiles { units, .. } => {
                 write!(f, "list the files of {}", units.join(", ").escape_default())
             }
+            Job::Disk { service, task } => write!(f, "{task} the disk of {}", service.escape_default()),
         }
     }
 }
@@ -72,6 +78,7 @@ impl fmt::Display for Job {
 pub(crate) fn perform(places: &Places, node: String, job: Job) -> io::Result<Outcome> {
     match job {
         Job::ListFiles { units, nodes } => list_files(places, node, &units, nodes),
+        Job::Disk { service, task } => crate::disk::perform(places, &node, &service, task).map(Outcome::Disk),
     }
 }
 
@@ -152,6 +159,7 @@ mod tests {
         assert!(!serde_json::to_string(&replies).unwrap().contains("d1g"));
         let versions = replies.map(|it| match it.outcome.unwrap() {
             Outcome::Files(items) => items[0].0.versions.clone(),
+            other => panic!("{other:?}"),
         });
         assert_eq!(versions, [[0], [1], [0]]);
     }

@@ -13,6 +13,7 @@ pub mod booth;
 mod certificates;
 pub mod cluster;
 pub mod database;
+pub mod disk;
 pub mod enrol;
 pub mod facts;
 mod files;

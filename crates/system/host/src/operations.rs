@@ -3,7 +3,7 @@
 mod address;
 mod admission;
 pub(crate) mod copies;
-mod firewall;
+pub(crate) mod firewall;
 mod leave;
 mod loaded;
 mod nodes;

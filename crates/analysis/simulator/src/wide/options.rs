@@ -10,7 +10,7 @@ use super::cluster::{Cluster, Kind, Resource, pairs};
 
 /// Options that no seed sets, with the reason. Those that the cluster writes itself are exempt too.
 const EXEMPT: [(&[&str], &str); 9] = [
-    (&["agent-values", "accepted-findings", "service-part-of"], "only commands read them"),
+    (&["agent-values", "accepted-findings", "service-part-of", "service-disk"], "only commands read them"),
     (
         &[
             "unit-guard",

@@ -271,6 +271,7 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         .details("A crash is recovered at once. 0 turns the wait off."),
     option("timer-job-wait", Duration, "", "How long the stop of a systemd timer waits for its job, before it stops the job").no_default()
         .details("Without it, the job is left running. The stop's timeout also limits it."),
+    option("service-disk", Text, "", "The service for which 'systole disk add' has made this resource").no_default(),
     option("service-part-of", Text, "", "The service that this unit was added with, and is removed with").no_default(),
     option("service-files", Text, "", "Further configuration files and directories of this service").no_default()
         .details("A list of paths, which 'systole service files' changes. The cluster's decisions do not depend on it."),

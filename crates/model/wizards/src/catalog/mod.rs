@@ -3,11 +3,13 @@
 mod basic;
 mod crmsh_names;
 mod databases;
+mod disk;
 mod replicated;
 mod servers;
 mod service;
 mod storage;
 
+pub use disk::DiskParts;
 pub use replicated::{DatabaseParts, database_parts, only_on};
 pub use service::{
     SERVICE, SERVICE_SETTINGS, UnitNeeds, gateway_id, gateway_parts, service_address, service_parts,

@@ -45,6 +45,7 @@ impl Comparison {
                     comparison.local_data.extend(local_data.map(|it| it.subject));
                     lists.insert(node, items);
                 }
+                Ok(Outcome::Disk(_)) => {}
                 Err(reason) => {
                     comparison.gaps.push(format!("The files on {node} were not compared: {reason}"))
                 }
