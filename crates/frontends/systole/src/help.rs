@@ -8,7 +8,7 @@ const QUESTIONS: [(&str, &str); 12] = [
     ("why", "Why does this service run there, or not at all?"),
     ("incidents", "What happened last night, and how long was the outage?"),
     ("doctor", "What will go wrong at the next failure?"),
-    ("service", "How do I add or move a service? ('database' for PostgreSQL)"),
+    ("service", "How do I add or move a service? (its data: 'disk', 'database')"),
     ("resource", "How do I stop, start or clean up a resource?"),
     ("drain", "How do I take a node out safely? ('undrain' puts it back)"),
     ("roll", "How do I update and reboot all nodes?"),
@@ -29,7 +29,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("Everyday commands", &["status", "why", "doctor", "verify", "incidents", "events", "watch", "console"]),
     (
         "Services and nodes",
-        &["service", "database", "resource", "node", "maintenance", "roll", "drain", "undrain"],
+        &["service", "disk", "database", "resource", "node", "maintenance", "roll", "drain", "undrain"],
     ),
     ("Configuration", &["pcs", "crm", "apply", "history", "diff", "undo"]),
     ("Setup", &["demo", "cluster", "fence", "notify", "host", "adopt", "backup", "restore"]),

@@ -10,6 +10,7 @@ mod console;
 mod daemons;
 mod database;
 mod demo;
+mod disk;
 mod doctor;
 mod drain;
 mod events;
@@ -134,6 +135,10 @@ enum Command {
         after_help = "Examples:\n  systole database add postgresql --ip 192.168.0.120\n  systole database status"
     )]
     Database(database::Command),
+    /// Put a service's data on a shared or replicated disk that moves with it
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  systole disk add mariadb --device /dev/sdb\n  systole disk status")]
+    Disk(disk::Command),
     /// Send mail or call a webhook when a service is in trouble
     #[command(subcommand)]
     #[command(after_help = "Examples:\n  systole notify add ops@example.com\n  systole notify test")]
@@ -208,6 +213,7 @@ impl Command {
             Command::Cluster(_) | Command::Restore(_) => Effect::ChangesHostByPlan,
             Command::Service(command) => command.effect(),
             Command::Database(command) => command.effect(),
+            Command::Disk(command) => command.effect(),
             Command::Notify(command) => command.effect(),
             Command::Roll(_) | Command::Drain(_) | Command::Undrain(_) => Effect::StartsOrStopsNodes,
             Command::Host(arguments) => arguments.effect(),
@@ -326,6 +332,7 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
         Command::Maintenance(command) => maintenance::run(&command),
         Command::Service(command) => service::run(&command),
         Command::Database(command) => database::run(&command),
+        Command::Disk(command) => disk::run(&command),
         Command::Notify(command) => notify::run(&command),
         Command::Roll(arguments) => roll::run(&arguments),
         Command::Drain(arguments) => drain::drain(&arguments),

@@ -280,7 +280,9 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
             return None;
         }
         Cause::Database { node, .. } => (Subject::Node(node), Rank::Symptom),
-        Cause::FrozenWrites { resource, .. } => (Subject::Placement(resource), Rank::Stuck),
+        Cause::FrozenWrites { resource, .. } | Cause::Unfinished { service: resource, .. } => {
+            (Subject::Placement(resource), Rank::Stuck)
+        }
         Cause::StaleCopy { resource, .. } => (Subject::Placement(resource), Rank::Diagnosis),
         Cause::Unchecked { .. } | Cause::Probing { .. } => {
             (Subject::Issue(IssueKind::Unchecked.to_string()), Rank::Symptom)

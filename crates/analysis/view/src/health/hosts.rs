@@ -152,7 +152,11 @@ pub fn missing(kind: &str, subject: &str, impact: Impact) -> HostIssue {
 /// The issue for a unit's data directory on a local disk.
 pub fn local_data(unit: &str, directory: &str) -> HostIssue {
     let text = format!("{unit} keeps data in {directory} on a local disk, which will not move with it");
-    let fix = "share or replicate it, as the guides for DRBD, PostgreSQL and Galera show (docs/guides/service.md, \"Local data\")";
+    let fix = format!(
+        "move it to a blank disk with 'systole disk add {} --data {} --device DISK' on the active node (docs/guides/disk.md)",
+        api::shell_word(unit.trim_end_matches(".service")),
+        api::shell_word(directory)
+    );
     HostIssue::new(IssueKind::LocalData, directory, Impact::Risk, text, fix)
 }
 

@@ -260,6 +260,7 @@ fn of_run(mut run: Run<'_>) -> Health {
     risks.extend(run.facts.stopped_roll.clone().map(|cause| Finding { cause, resources: Vec::new() }));
     risks.extend(findings::fence_race(&run));
     risks.extend(database::risks(&services));
+    risks.extend(disks::risks(run.cib));
     let found = findings::present(&run, &shortcomings, &services);
     let (wished, mut problems) = found.into_iter().partition(|it| it.cause.is_requested());
     let pending = pending::take(&mut run.model, &mut problems);

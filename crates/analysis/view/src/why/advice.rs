@@ -117,6 +117,7 @@ impl Cause {
             | Cause::StaleCopy { fix, .. }
             | Cause::FrozenWrites { fix, .. }
             | Cause::Misconfigured { fix, .. } => crate::plain::plain(fix).into_owned(),
+            Cause::Unfinished { command, .. } => format!("if that command is no longer running, run it again: {command}"),
             Cause::Bound { resource, .. } => format!(
                 "nothing to do if {resource} belongs to that host. Otherwise prepare another host first, and then change the constraints"
             ),

@@ -266,6 +266,8 @@ pub enum Cause {
         #[serde(skip)]
         fix: String,
     },
+    /// `systole disk add` or `remove` keeps the service on one node, or with `is_stopped` off all nodes, until it has finished.
+    Unfinished { service: String, command: String, is_stopped: bool },
     /// After a failover the resource would be started first, and only then does its agent choose one to promote.
     PromotedLater { resource: String },
 }
@@ -447,6 +449,7 @@ impl Cause {
             | Cause::Stale { .. }
             | Cause::StaleCopy { .. }
             | Cause::FrozenWrites { .. }
+            | Cause::Unfinished { .. }
             | Cause::PromotedLater { .. }
             | Cause::Misconfigured { .. }
             | Cause::NoNode { .. }

@@ -28,6 +28,9 @@ const IDENTITY: [&str; 5] = ["#uname", "#id", "#kind", "#cluster-name", "#site-n
 /// The cause for a location that keeps its resource off the node; `None` if no constraint made it.
 pub(super) fn ban(model: &Model, location: &Location, node: NodeId) -> Option<Cause> {
     let constraint = source(model, location)?;
+    if let Some(mark) = change::disks::Mark::read(constraint) {
+        return Some(crate::health::disks::unfinished(&model.cib.configuration, &mark));
+    }
     let is_replica =
         model.resources[model.top_of(location.resource)].promotable && location.role != Role::Promoted;
     let guard = of(model, location, node)

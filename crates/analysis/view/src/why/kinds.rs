@@ -26,6 +26,7 @@ impl Cause {
                 | Cause::Unmanaged { .. }
                 | Cause::ClusterMaintenance
                 | Cause::StopAll
+                | Cause::Unfinished { is_stopped: true, .. }
                 | Cause::Ticket { elsewhere: true, .. }
         )
     }

@@ -85,6 +85,7 @@ fn cause(it: &Cause) -> String {
         | Cause::Host { .. }
         | Cause::Database { .. }
         | Cause::FrozenWrites { .. }
+        | Cause::Unfinished { .. }
         | Cause::Misconfigured { .. }
         | Cause::FenceRace
         | Cause::Probing { .. }
@@ -410,6 +411,7 @@ fn short(it: &Cause) -> String {
         | Cause::StaleCopy { text, .. }
         | Cause::FrozenWrites { text, .. }
         | Cause::Misconfigured { text, .. } => crate::plain::plain(text).into_owned(),
+        Cause::Unfinished { command, .. } => format!("'{command}' has not finished"),
         Cause::NoOtherNode => "no other node can take over".to_owned(),
         Cause::NotAssessed => "the cluster is too large to check the loss of every host".to_owned(),
         Cause::Unsupported { feature_set } => format!("unsupported feature set {feature_set}"),

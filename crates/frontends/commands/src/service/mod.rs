@@ -3,6 +3,7 @@
 mod add;
 mod address;
 mod database;
+mod disk;
 mod gateway;
 mod hosts;
 mod members;
@@ -19,7 +20,7 @@ pub use add::{Plan, plan, plan_with_members};
 pub use address::{Address, AddressChanges, Readdress};
 pub use database::{check_address, databases, only_in};
 pub use switch::Switch;
-pub use waits::nodes_of;
+pub use waits::{nodes_of, until_stopped, until_up};
 
 fn refusal(text: impl Into<String>) -> Problem {
     Problem::new(exit::ERROR, text)

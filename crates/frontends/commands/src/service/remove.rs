@@ -36,6 +36,7 @@ impl Removal {
         let mut after = before.clone();
         edit(&mut after)?;
         super::database::check_kept(before, &after)?;
+        super::disk::check_kept(before, &after)?;
         let resources = removal::Removal::between(before, &after);
         let agents = resources.ids.iter().filter_map(|id| before.resource(id)).map(|it| before.agent(it));
         Ok(Removal {

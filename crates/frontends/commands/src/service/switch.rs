@@ -46,7 +46,7 @@ fn is_stopped(role: &str) -> bool {
 
 impl Switch {
     /// # Errors
-    /// A change of its role would take effect only later, or would disturb the removal of a database.
+    /// A change of its role would take effect only later, or would disturb the removal of a database or the copy of a disk.
     pub fn of(now: &Snapshot, service: &Service) -> Result<Switch, Problem> {
         let configuration = &now.configuration;
         let name = service.name.clone();
@@ -61,6 +61,11 @@ impl Switch {
             return Err(refusal(format!(
                 "the removal of {name} is unfinished: 'systole database remove --name {name} --keep {node}' finishes it"
             )));
+        }
+        if let Some(mark) =
+            change::disks::Mark::all(&now.cib.configuration).find(|it| it.service == name && it.stops)
+        {
+            return Err(refusal(format!("{name} stays stopped until '{}' has finished", mark.command())));
         }
         let outlook = Outlook::current(&configuration.document)?;
         let is_own = |id: &str| id == service.top || parts.iter().any(|it| it == cib::base_name(id));

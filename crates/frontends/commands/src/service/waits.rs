@@ -40,7 +40,7 @@ pub fn nodes_of(now: &Snapshot, service: &change::services::Service) -> Vec<Stri
 ///
 /// # Errors
 /// One of them stays down; the error has the reasons. A dry run leaves that to its preview.
-pub(super) fn until_up(watch: &mut Watch<'_>, name: &str, ids: &[String]) -> Result<Vec<String>, Problem> {
+pub fn until_up(watch: &mut Watch<'_>, name: &str, ids: &[String]) -> Result<Vec<String>, Problem> {
     // an agent may set its promotion score some monitors after the start
     let awaits_promotion = |it: &&Copies| {
         it.service.promotable
@@ -65,7 +65,7 @@ pub(super) fn until_up(watch: &mut Watch<'_>, name: &str, ids: &[String]) -> Res
 
 /// # Errors
 /// The cluster is idle, and one of the resources `ids` is still active.
-pub(super) fn until_stopped(watch: &mut Watch<'_>, ids: &[String]) -> Result<(), Problem> {
+pub fn until_stopped(watch: &mut Watch<'_>, ids: &[String]) -> Result<(), Problem> {
     let now = settled(watch, |_| None)?;
     let outlook = Outlook::current(&now.configuration.document)?;
     for id in ids {

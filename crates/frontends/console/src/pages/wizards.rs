@@ -32,6 +32,11 @@ fn better_command(wizard: &str) -> Option<Command> {
             example: "systole database add postgresql --ip ADDRESS",
             reason: "It sets up the replication, needs no shared disk, and repairs a standby by itself.",
         }),
+        "drbd" | "lvm" | "filesystem" | "mariadb" => Some(Command {
+            name: "systole disk add",
+            example: "systole disk add SERVICE --device /dev/sdb",
+            reason: "For a blank disk: it sets up LVM or DRBD on the hosts, and moves the data of a service there.",
+        }),
         "mailto" => Some(Command {
             name: "systole notify add",
             example: "systole notify add ops@example.com",

@@ -178,7 +178,9 @@ impl Add {
             .find(|it| configuration.defines(it));
         let taken = taken
             .map(|id| format!("the id {id} is in use: remove that resource, or choose another with --name"));
-        refuse(survey::of_cluster(&now, &nodes).into_iter().chain(taken).collect())?;
+        refuse(
+            survey::of_cluster(&now, &nodes, "two primaries could run").into_iter().chain(taken).collect(),
+        )?;
         eprintln!("Checking {}...", nodes.join(", "));
         let survey = Survey::take(watch.session, &first, &nodes, self.port)?;
         let prefix = match has_address {

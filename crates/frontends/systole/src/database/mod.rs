@@ -9,7 +9,7 @@ mod progress;
 mod rebuild;
 mod remove;
 mod status;
-mod survey;
+pub mod survey;
 mod switchover;
 
 use std::process::ExitCode;

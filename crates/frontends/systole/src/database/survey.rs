@@ -27,8 +27,8 @@ pub fn refuse(reasons: Vec<String>) -> Result<(), Problem> {
     }
 }
 
-/// What speaks against a database on these nodes.
-pub fn of_cluster(now: &Snapshot, nodes: &[String]) -> Vec<String> {
+/// What speaks against data on these nodes. `danger` is what could happen without fencing.
+pub fn of_cluster(now: &Snapshot, nodes: &[String], danger: &str) -> Vec<String> {
     let options = now.cib.cluster_options(&RuleInput::at(clock::now())).options;
     let facts = commands::health::facts(&now.configuration, &now.cib, Some(&now.live));
     let is_on = |name| {
@@ -43,7 +43,7 @@ pub fn of_cluster(now: &Snapshot, nodes: &[String]) -> Vec<String> {
         ),
         (
             !options.fencing_enabled,
-            "fencing is disabled, so two primaries could run: set it up with 'systole fence setup'",
+            &*format!("fencing is disabled, so {danger}: set it up with 'systole fence setup'"),
         ),
     ];
     let of_node = |node: &String| match facts.fencing.get(node) {
@@ -56,9 +56,9 @@ pub fn of_cluster(now: &Snapshot, nodes: &[String]) -> Vec<String> {
         _ if is_standby(&now.configuration, node) => {
             Some(format!("{node} is in standby: put it into service first"))
         }
-        Some(FenceTrouble::Impossible { .. }) if options.fencing_enabled => Some(format!(
-            "{node} cannot be fenced, so two primaries could run: set that up with 'systole fence setup'"
-        )),
+        Some(FenceTrouble::Impossible { .. }) if options.fencing_enabled => {
+            Some(format!("{node} cannot be fenced, so {danger}: set that up with 'systole fence setup'"))
+        }
         _ => None,
     };
     general

@@ -7,7 +7,7 @@ use commands::steps::Mode;
 use commands::watch::Watch;
 use commands::{Problem, Session, exit};
 use view::health::State;
-use view::health::hosts::CellState;
+use view::health::hosts::{Cell, CellState};
 use view::preview::{self, Preview};
 use view::why::Readiness;
 
@@ -187,7 +187,7 @@ fn forecast(
 }
 
 /// Waits for the service, and says where it runs and where it could.
-fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
+pub fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
     let now = watch.idle()?;
     let configuration = &now.configuration;
     let top = configuration.resource(id).map(|it| configuration.container(it).unwrap_or(it));
@@ -215,9 +215,13 @@ fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
             format!("{id} is configured, but not {state}:{reasons}\n{next}"),
         ));
     };
-    let is_ready = |node: &&String| {
-        table.services.iter().all(|row| row.nodes.get(*node).is_some_and(|it| it.state == CellState::Ready))
+    // the device of a disk exists only on the active node
+    let is_fit = |it: &Cell| {
+        it.state == CellState::Ready
+            || it.state == CellState::Unknown
+                && it.issues.iter().all(|it| it.impact == api::Impact::Elsewhere)
     };
+    let is_ready = |node: &&String| table.services.iter().all(|row| row.nodes.get(*node).is_some_and(is_fit));
     let ready = Vec::from_iter(table.nodes.iter().map(|it| &it.name).filter(is_ready).map(String::as_str));
     print!("{id} is running on {}", service.hosts.join(", "));
     match &service.failover {

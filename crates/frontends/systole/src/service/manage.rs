@@ -21,7 +21,7 @@ pub struct Move {
 }
 
 /// The service that a resource belongs to. The name of a service is the id of a resource too.
-pub(super) fn find_service(configuration: &Configuration, name: &str) -> Result<Service, Problem> {
+pub fn find_service(configuration: &Configuration, name: &str) -> Result<Service, Problem> {
     Services::of(configuration).find(name).cloned().ok_or_else(|| unknown(name))
 }
 

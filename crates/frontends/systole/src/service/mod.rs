@@ -16,6 +16,8 @@ use commands::Effect;
 
 use crate::format::Format;
 use crate::steps::finish;
+pub use add::report;
+pub use manage::find_service;
 
 /// How long a removal waits by default, in seconds: longer than any stop timeout that `service add` sets.
 pub const STOP_WAIT: u32 = 3700;

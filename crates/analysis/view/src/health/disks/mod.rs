@@ -6,6 +6,7 @@ pub mod remedies;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{DiskReport, DiskSpace, HostIssue, Impact, IssueKind, Visibility};
+use change::disks::Mark;
 use cib::nvpair::{self, Values};
 use cib::rule::RuleInput;
 use scheduler::model::{Model, ResourceId};
@@ -13,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::service::Service;
 use super::subjects::Subjects;
+use crate::why::Cause;
 use crate::why::run::Run;
 
 /// From so many percent of its blocks or inodes, a file system is nearly full.
@@ -127,6 +129,25 @@ fn nearly_full(directory: &str, space: DiskSpace) -> Option<HostIssue> {
         _ => return None,
     };
     Some(HostIssue::new(IssueKind::DiskSpace, directory, Impact::Risk, text, remedies::of_space()))
+}
+
+/// The cause for a constraint that an unfinished command has left.
+pub(crate) fn unfinished(configuration: &cib::config::Configuration, mark: &Mark) -> Cause {
+    let is_stopped = Mark::all(configuration).any(|it| it.service == mark.service && it.stops);
+    Cause::Unfinished { service: mark.service.clone(), command: mark.command(), is_stopped }
+}
+
+/// The unfinished commands whose service still runs. A stopped one has the same cause already.
+pub(super) fn risks(cib: &cib::Cib) -> Vec<super::Finding> {
+    let causes =
+        BTreeSet::from_iter(Mark::all(&cib.configuration).map(|it| unfinished(&cib.configuration, &it)));
+    let finding = |cause: Cause| match &cause {
+        Cause::Unfinished { service, is_stopped: false, .. } => {
+            Some(super::Finding { resources: vec![service.clone()], cause })
+        }
+        _ => None,
+    };
+    causes.into_iter().filter_map(finding).collect()
 }
 
 /// A file system that the cluster mounts.

@@ -13,9 +13,34 @@ pub struct Replica<'a> {
     pub node: &'a str,
     /// The nodes with the other copies, as text.
     pub peer: &'a str,
+    /// The service for which `systole disk add` has made it.
+    pub service: Option<&'a str>,
+}
+
+/// For a disk of `systole disk add`, whose commands do the repairs.
+fn by_command(trouble: CopyTrouble, replica: &Replica<'_>) -> Option<String> {
+    let (service, node, peer) = (replica.service?, replica.node, replica.peer);
+    let rebuild = format!("systole disk rebuild {service} {}", shell_word(node));
+    Some(match trouble {
+        CopyTrouble::StandAlone => format!("run '{rebuild}'"),
+        CopyTrouble::SplitBrain => {
+            format!("'{rebuild}' shows how to look at the copy on {node}, and how to give up its changes")
+        }
+        CopyTrouble::NoDisk => format!(
+            "look for disk errors in 'dmesg' on {node}. Repair the disk and run '{rebuild}', or add --device for a new one"
+        ),
+        CopyTrouble::Waiting | CopyTrouble::Outdated => format!(
+            "bring back {peer} and the replication link. If {peer} is lost for good, 'systole disk promote {service}' uses the copy \
+             on {node}, and loses the writes that only {peer} has"
+        ),
+        CopyTrouble::NotCurrent | CopyTrouble::Resyncing | CopyTrouble::Disconnected => return None,
+    })
 }
 
 pub fn of_copy(trouble: CopyTrouble, replica: &Replica<'_>) -> String {
+    if let Some(advice) = by_command(trouble, replica) {
+        return advice;
+    }
     let (name, node, peer) = (shell_word(replica.name), replica.node, replica.peer);
     match trouble {
         CopyTrouble::NotCurrent => {

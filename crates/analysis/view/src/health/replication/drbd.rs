@@ -40,6 +40,8 @@ struct Disk<'r> {
     id: &'r str,
     /// DRBD's name for it.
     name: String,
+    /// The service for which `systole disk add` has made it.
+    service: Option<&'r str>,
     hosts: Vec<Host<'r>>,
     /// The promotion score that means "no current data here".
     stale_score: Option<i32>,
@@ -78,6 +80,7 @@ pub(super) fn read(run: &Run<'_>, instances: &[ResourceId]) -> Option<Replicatio
     let disk = Disk {
         id,
         name,
+        service: model.resources[first].meta.get(change::disks::DISK_OF).map(|it| &**it),
         hosts: model.node_order.iter().copied().filter(has_copy).map(host).collect(),
         stale_score: stale_score(disks::parameter(model, first, "adjust_master_score").as_deref()),
         barred: barred.collect(),
@@ -263,7 +266,10 @@ impl<'r> Disk<'r> {
             trouble,
             text,
             details: reason.map(|it| format!(": {it}")).unwrap_or_default() + &effect,
-            fix: remedies::of_copy(trouble, &remedies::Replica { name: &self.name, node, peer: &others }),
+            fix: remedies::of_copy(
+                trouble,
+                &remedies::Replica { name: &self.name, node, peer: &others, service: self.service },
+            ),
         }
     }
 
@@ -275,7 +281,8 @@ impl<'r> Disk<'r> {
             _ if reason.contains("quorum") => "until DRBD has quorum".to_owned(),
             _ => "until they are resumed".to_owned(),
         };
-        let replica = remedies::Replica { name: &self.name, node: primary.name, peer: &peer };
+        let replica =
+            remedies::Replica { name: &self.name, node: primary.name, peer: &peer, service: self.service };
         Some(Cause::FrozenWrites {
             resource: self.id.to_owned(),
             node: primary.name.to_owned(),

@@ -1,0 +1,428 @@
+//! Looks at the cluster and the hosts, and decides what `systole disk add` does. Nothing stays changed.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::path::PathBuf;
+
+use change::disks::Job;
+use commands::watch::{Snapshot, Watch};
+use commands::{Problem, exit};
+use host::disk::{Content, Disk, Inspection, Layout, Link, Query, directory};
+use postgresql_types::size;
+
+use super::measure::{self, Kind};
+use super::survey::{self, Units, refuse};
+use super::{Add, PerNode};
+use crate::disk::edits::Edits;
+use crate::disk::hosts::{self, States};
+use crate::disk::{has_disk, is_replicated, local, refusal, unfinished};
+
+const DANGER: &str = "two hosts could write to the disk";
+
+/// What the estimate of the outage assumes, for each of its two passes.
+const BYTES_PER_SECOND: u64 = 100 << 20;
+const FILES_PER_SECOND: u64 = 5000;
+
+pub struct Plan {
+    pub disk: Disk,
+    pub overwrite: Vec<String>,
+    /// Of the data.
+    pub bytes: u64,
+    pub files: u64,
+    /// The volume group or DRBD is in the configuration.
+    pub has_provider: bool,
+    /// The disk is known to count.
+    pub is_committed: bool,
+    /// A line for each host's disk. Empty for a repeat.
+    hosts: Vec<String>,
+    /// The service's other data directories.
+    left: Vec<PathBuf>,
+    is_measured: bool,
+}
+
+impl Plan {
+    /// `None` if the service has its disk.
+    pub fn make(
+        options: &Add,
+        watch: &mut Watch<'_>,
+        now: &Snapshot,
+        name: &str,
+    ) -> Result<Option<Plan>, Problem> {
+        let job = unfinished(now, name);
+        if job == Some(Job::Remove) {
+            return Err(refusal(format!(
+                "'systole disk remove {name}' has not finished: run it again first"
+            )));
+        }
+        let states = States::ask(watch, now, name)?;
+        let own = states
+            .answered
+            .iter()
+            .filter_map(|(node, it)| it.record.as_ref().filter(|it| it.disk.origin == *node));
+        // a record that only some hosts have, or whose data was copied back, is left over from a removed disk
+        let is_current = |disk: &Disk| {
+            let is_kept = |node: &String| {
+                states.record(node).is_some_and(|it| it.disk.id == disk.id && !it.is_returned)
+            };
+            job.is_some()
+                || has_disk(now, name)
+                || disk.nodes().iter().all(is_kept) && !now.configuration.defines(&Edits::new(disk).ids.home)
+        };
+        match own.map(|it| &it.disk).find(|it| is_current(it)) {
+            Some(disk) if has_disk(now, name) => check_same(options, disk).map(|()| None),
+            None if has_disk(now, name) => Ok(None),
+            Some(disk) => Plan::repeat(options, now, disk, &states).map(Some),
+            None if job.is_some() => Err(refusal(format!(
+                "the host that has the data of {name} does not answer, or has lost its record of the disk: 'systole why {name}' shows the host"
+            ))),
+            None => Plan::new(options, watch, now, name).map(Some),
+        }
+    }
+
+    fn repeat(options: &Add, now: &Snapshot, disk: &Disk, states: &States) -> Result<Plan, Problem> {
+        check_same(options, disk)?;
+        if disk.origin != now.live.node {
+            return Err(refusal(format!(
+                "the data of {} is on {}: run this command there",
+                disk.service, disk.origin
+            )));
+        }
+        refuse(crate::database::survey::of_cluster(now, &disk.nodes(), DANGER))?;
+        states.require(&disk.nodes())?;
+        let state = &states.answered[&disk.origin];
+        // the original is only renamed after the commit
+        let is_committed = state.content == Some(Content::Committed)
+            || state.record.as_ref().is_some_and(|it| it.is_set_aside);
+        let data = if is_committed || !disk.directory.exists() {
+            Default::default()
+        } else {
+            directory::inventory(&disk.directory).map_err(local)?
+        };
+        Ok(Plan {
+            disk: disk.clone(),
+            overwrite: options.overwrite.clone(),
+            bytes: data.bytes,
+            files: data.files,
+            has_provider: now.configuration.resource(Edits::new(disk).provider()).is_some(),
+            is_committed,
+            hosts: Vec::new(),
+            left: Vec::new(),
+            is_measured: true,
+        })
+    }
+
+    fn new(options: &Add, watch: &mut Watch<'_>, now: &Snapshot, name: &str) -> Result<Plan, Problem> {
+        let (configuration, origin) = (&now.configuration, &now.live.node);
+        let service = crate::service::find_service(configuration, name)?;
+        let nodes = choose_nodes(options, now)?;
+        let given = PerNode::parse("device", &options.device, &nodes)?;
+        let links = PerNode::parse("link", &options.link, &nodes)?;
+        let expected = expected_kind(options)?;
+        refuse(
+            [
+                survey::of_service(configuration, &service),
+                crate::database::survey::of_cluster(now, &nodes, DANGER),
+            ]
+            .concat(),
+        )?;
+        match &commands::service::nodes_of(now, &service)[..] {
+            [node] if node == origin => {}
+            [] => eprintln!("Note: {name} is not running, so its data is taken from this host, {origin}."),
+            others => {
+                return Err(refusal(format!(
+                    "{name} runs on {}, which has its data: run this command there",
+                    others.join(", ")
+                )));
+            }
+        }
+
+        eprintln!("Checking {}...", nodes.join(", "));
+        let units = Units::of(watch, configuration, &service, origin)?;
+        let mut left = survey::data_directories(watch, &service, &units)?;
+        let path = survey::choose_directory(options.data.as_deref(), &left, name)?;
+        left.retain(|it| !it.starts_with(&path));
+        directory::check(&host::Places::system(), &path).map_err(local)?;
+        refuse(survey::other_owners(watch, configuration, &service, &path, origin)?)?;
+        let at_terminals = Vec::from_iter(
+            directory::users(&path).into_iter().filter(|it| it.has_terminal || it.pid == std::process::id()),
+        );
+        directory::refuse_users(&path, &at_terminals).map_err(local)?;
+        let data = directory::inventory(&path).map_err(local)?;
+
+        let query = Query {
+            service: name.to_owned(),
+            overwrite: options.overwrite.clone(),
+            directory: path.clone(),
+            owners: data.owners.clone(),
+            references: survey::references(configuration),
+            ..Query::default()
+        };
+        let found = inspect_all(watch, origin, &nodes, &given, &links, query)?;
+        let room = host::disk::room_needed(data.bytes, data.files);
+        refuse_on_hosts(&found, |it| {
+            let small = it.device.iter().filter(|it| it.bytes < room);
+            let small = small
+                .map(|it| format!("{} has {}, and the data needs {}", it.path, size(it.bytes), size(room)));
+            it.errors.iter().cloned().chain(small).chain(survey::rivals(configuration, it)).collect()
+        })?;
+        let devices = BTreeMap::from_iter(
+            found.iter().filter_map(|(node, it)| Some((node.clone(), it.device.as_ref()?.path.clone()))),
+        );
+
+        let kind = match options.dry_run {
+            true => expected.unwrap_or_else(|| guess(&found)),
+            false => measure::kind(watch, name, &devices, &options.overwrite)?,
+        };
+        let layout = layout(kind, expected, &found, &links)?;
+        refuse(survey::of_fencing(configuration, kind == Kind::Replicated, &found[origin]))?;
+        let id = host::disk::new_id().map_err(local)?;
+        let disk = Disk {
+            id,
+            service: name.to_owned(),
+            directory: path,
+            origin: origin.clone(),
+            devices,
+            layout,
+            units: units.names,
+        };
+        check_placement(watch, now, &disk)?;
+        Ok(Plan {
+            hosts: found.iter().filter_map(|(node, it)| host_line(node, it, &disk)).collect(),
+            disk,
+            overwrite: options.overwrite.clone(),
+            bytes: data.bytes,
+            files: data.files,
+            has_provider: false,
+            is_committed: false,
+            left,
+            is_measured: !options.dry_run,
+        })
+    }
+
+    pub fn title(&self) -> String {
+        let kind = if is_replicated(&self.disk) { "replicated" } else { "shared" };
+        format!(
+            "{} a {kind} disk to {}:",
+            if self.hosts.is_empty() { "Going on to add" } else { "Adding" },
+            self.disk.service
+        )
+    }
+
+    pub fn notes(&self) -> String {
+        let (name, mut lines) = (&self.disk.service, Vec::new());
+        if !self.hosts.is_empty() {
+            lines.push(
+                if is_replicated(&self.disk) { "The local disks:" } else { "The shared disk:" }.to_owned(),
+            );
+            lines.extend(self.hosts.iter().cloned());
+        }
+        if !self.is_measured {
+            lines.push("That kind is assumed: only a real run writes the test blocks that show whether hosts share a disk.".to_owned());
+        }
+        if !self.is_committed {
+            let seconds = 2 * (self.bytes / BYTES_PER_SECOND + self.files / FILES_PER_SECOND) + 5;
+            let time =
+                if seconds < 120 { format!("{seconds} s") } else { format!("{} minutes", seconds / 60) };
+            lines.push(format!("{name} is down for about {time} at 100 MiB/s, plus its own stop and start."));
+        }
+        lines.extend(
+            self.left
+                .iter()
+                .map(|it| format!("{name} also has data in {}, which stays on each host.", it.display())),
+        );
+        if self.disk.units.is_empty() {
+            lines.push(format!(
+                "{name} has no systemd unit, so only the cluster keeps it from starting without the disk."
+            ));
+        }
+        lines.join("\n")
+    }
+}
+
+/// A repeat with other options would not do what they say.
+fn check_same(options: &Add, disk: &Disk) -> Result<(), Problem> {
+    let given = PerNode::parse("device", &options.device, &disk.nodes())?;
+    let real = |path: &str| std::fs::canonicalize(path).ok();
+    let here = rustix::system::uname().nodename().to_string_lossy().into_owned();
+    let devices = given.of(&here).zip(disk.devices.get(&here));
+    let differs = devices.is_some_and(|(given, own)| real(given) != real(own))
+        || options
+            .data
+            .as_ref()
+            .is_some_and(|it| it.canonicalize().unwrap_or_else(|_| it.clone()) != disk.directory)
+        || if is_replicated(disk) { options.shared } else { options.replicated };
+    let name = &disk.service;
+    match differs {
+        false => Ok(()),
+        true => Err(refusal(format!(
+            "{name} has a {} disk for {} already ({}), and a service can have only one: 'systole disk remove {name}' removes it",
+            if is_replicated(disk) { "replicated" } else { "shared" },
+            disk.directory.display(),
+            disk.devices.get(&disk.origin).map_or("", String::as_str),
+        ))),
+    }
+}
+
+fn choose_nodes(options: &Add, now: &Snapshot) -> Result<Vec<String>, Problem> {
+    let mut nodes = options.nodes.clone();
+    if nodes.is_empty() {
+        nodes.extend(now.live.members.iter().map(|it| it.name.clone()));
+    }
+    nodes.sort();
+    nodes.dedup();
+    let text = || {
+        format!("a disk needs at least two nodes, and {}, which has the data, is one of them", now.live.node)
+    };
+    (nodes.len() >= 2 && nodes.contains(&now.live.node))
+        .then_some(nodes)
+        .ok_or_else(|| Problem::new(exit::USAGE, text()))
+}
+
+fn expected_kind(options: &Add) -> Result<Option<Kind>, Problem> {
+    let usage = |text: &str| Err(Problem::new(exit::USAGE, text));
+    match (options.shared, options.replicated) {
+        _ if options.device.is_empty() => usage("name a blank disk with --device; 'lsblk' lists the disks"),
+        (true, _) => Ok(Some(Kind::Shared)),
+        (_, true) => Ok(Some(Kind::Replicated)),
+        _ if options.dry_run || options.mode().asks() => Ok(None),
+        _ => usage("without a question, say which kind of disk you expect: add --shared or --replicated"),
+    }
+}
+
+/// The other hosts look for the WWID of this host's disk, unless they have a path of their own.
+fn inspect_all(
+    watch: &mut Watch<'_>,
+    origin: &String,
+    nodes: &[String],
+    given: &PerNode,
+    links: &PerNode,
+    query: Query,
+) -> Result<BTreeMap<String, Inspection>, Problem> {
+    let mut found: BTreeMap<String, Inspection> = BTreeMap::new();
+    for node in [origin].into_iter().chain(nodes.iter().filter(|it| *it != origin)) {
+        let missing =
+            || Problem::new(exit::USAGE, format!("name the disk of {node} with --device {node}=PATH"));
+        let device = given.of(node).or(given.of(origin)).ok_or_else(missing)?.clone();
+        let wwid = found
+            .get(origin)
+            .and_then(|it| it.device.as_ref()?.wwid.clone())
+            .filter(|_| !given.by_node.contains_key(node));
+        let query = Query { device, wwid, address: link_of(links, node)?, ..query.clone() };
+        found.insert(node.clone(), hosts::inspect(watch, node, query)?);
+    }
+    Ok(found)
+}
+
+fn link_of(links: &PerNode, node: &str) -> Result<Option<IpAddr>, Problem> {
+    let bad = |text: &str| {
+        Problem::new(exit::USAGE, format!("--link: '{}' is not like node1=10.0.0.1", commands::plain(text)))
+    };
+    links.general.as_deref().map_or(Ok(()), |text| Err(bad(text)))?;
+    links.by_node.get(node).map(|text| text.parse().map_err(|_| bad(text))).transpose()
+}
+
+fn refuse_on_hosts(
+    found: &BTreeMap<String, Inspection>,
+    reasons: impl Fn(&Inspection) -> Vec<String>,
+) -> Result<(), Problem> {
+    refuse(
+        found
+            .iter()
+            .flat_map(|(node, it)| reasons(it).into_iter().map(move |text| format!("on {node}: {text}")))
+            .collect(),
+    )
+}
+
+/// For a dry run.
+fn guess(found: &BTreeMap<String, Inspection>) -> Kind {
+    let wwids = Vec::from_iter(found.values().map(|it| it.device.as_ref().and_then(|it| it.wwid.as_ref())));
+    let is_same = wwids.iter().all(|it| it.is_some() && *it == wwids[0]);
+    if is_same || found.len() > 2 { Kind::Shared } else { Kind::Replicated }
+}
+
+fn layout(
+    kind: Kind,
+    expected: Option<Kind>,
+    found: &BTreeMap<String, Inspection>,
+    links: &PerNode,
+) -> Result<Layout, Problem> {
+    match (kind, expected) {
+        (Kind::Shared, Some(Kind::Replicated)) => {
+            Err(refusal("all hosts see the same disk, so it is shared, and not --replicated"))
+        }
+        (Kind::Replicated, Some(Kind::Shared)) => {
+            Err(refusal("each host has a disk of its own, so it is not --shared"))
+        }
+        (Kind::Shared, _) => {
+            refuse_on_hosts(found, |host| {
+                let count = found.values().filter(|it| it.system_id == host.system_id).count();
+                let twice = (count > 1)
+                    .then(|| format!("LVM's system id '{}' is that of another host too", host.system_id));
+                host.lvm.iter().cloned().chain(twice).collect()
+            })?;
+            Ok(Layout::Shared)
+        }
+        (Kind::Replicated, _) => link(found, links).map(Layout::Replicated),
+    }
+}
+
+fn link(found: &BTreeMap<String, Inspection>, links: &PerNode) -> Result<Link, Problem> {
+    if found.len() != 2 {
+        return Err(Problem::new(
+            exit::USAGE,
+            "local disks are replicated between two nodes: choose them with --nodes",
+        ));
+    }
+    refuse_on_hosts(found, |it| it.drbd.clone())?;
+    let misnamed = found.iter().filter(|(node, it)| it.host_name != **node);
+    refuse(
+        misnamed
+            .map(|(node, it)| {
+                format!("DRBD needs the host's name to be the node's, but {node} is called {}", it.host_name)
+            })
+            .collect(),
+    )?;
+    let mut addresses = BTreeMap::new();
+    for node in found.keys() {
+        // the other host has to reach it, so its answer counts
+        let resolved = found
+            .iter()
+            .find(|(other, _)| *other != node)
+            .and_then(|(_, it)| it.addresses.get(node).copied());
+        let unknown = || refusal(format!("the address of {node} is unknown: add --link {node}=ADDRESS"));
+        addresses.insert(node.clone(), link_of(links, node)?.or(resolved).ok_or_else(unknown)?);
+    }
+    if links.by_node.len() == 1 || addresses.values().filter(|it| it.is_ipv6()).count() == 1 {
+        return Err(Problem::new(
+            exit::USAGE,
+            "give --link for both nodes, with addresses of the same network",
+        ));
+    }
+    Link::free(found.values(), addresses).ok_or_else(|| refusal("no port or minor is free for DRBD"))
+}
+
+/// The finished configuration has to be valid, and a service that is up has to start on this host.
+fn check_placement(watch: &mut Watch<'_>, now: &Snapshot, disk: &Disk) -> Result<(), Problem> {
+    let (edits, mut after) = (Edits::new(disk), now.configuration.clone());
+    edits.add_provider(&mut after)?;
+    edits.join(&mut after)?;
+    // this fails if the cluster does not manage the service now
+    commands::service::Switch::of(now, &edits.service(&now.configuration)?)?;
+    watch.idle().map(drop)
+}
+
+fn host_line(node: &str, found: &Inspection, disk: &Disk) -> Option<String> {
+    let device = found.device.as_ref()?;
+    let address = match &disk.layout {
+        Layout::Replicated(link) => {
+            format!(", replicated through {}", std::net::SocketAddr::new(link.addresses[node], link.port))
+        }
+        Layout::Shared => String::new(),
+    };
+    Some(format!(
+        "  {node}: {}, {}, serial {}{address}",
+        device.kernel_name,
+        size(device.bytes),
+        device.serial
+    ))
+}
