@@ -9,7 +9,7 @@
 set -o pipefail
 shopt -s inherit_errexit
 export DEBIAN_FRONTEND=noninteractive
-for part in checks hosts cluster packages databases replicated storage remote restarts faults lab; do
+for part in checks hosts cluster packages databases replicated storage disks remote restarts faults lab; do
     # shellcheck source=/dev/null
     . "$TESTS/shell/$part.sh"
 done

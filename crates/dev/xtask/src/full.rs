@@ -39,7 +39,8 @@ const SLOW_BUILDS: [&str; 5] = [
 ];
 
 /// The tests on VMs that a release must pass, because only they can show these lost writes.
-const LOST_WRITES: [&str; 1] = ["vms::drbd-fencing"];
+const LOST_WRITES: [&str; 4] =
+    ["vms::disk-exit", "vms::disk-replicated", "vms::disk-shared", "vms::drbd-fencing"];
 
 /// The site test, except its row in CI.
 const SITES: &str = "acceptance::site-";

@@ -27,7 +27,6 @@ wrong_root() { keep $SITE; sed -i 's,/var/lib/mediawiki,/var/lib/mediawki,' $SIT
 undo_wrong_root() { restore $SITE; }
 
 upload() { expect upload "plan $RANDOM"; expected upload | as_user www-data tee /var/lib/mediawiki/images/plan.txt; }
-undo_upload() { rm -f /var/lib/mediawiki/images/plan.txt "$SHARED/expected-upload"; }
 
 change_password() {
     local new=secret$RANDOM

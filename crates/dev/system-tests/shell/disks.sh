@@ -1,0 +1,103 @@
+# shellcheck shell=bash
+# Functions of the tests of 'systole disk'.
+
+# make_loop NAME SIZE: here. A blank loop device, which lasts as long as the test's folder.
+make_loop() {
+    local device
+    truncate -s "$2" "$SHARED/$1.img"
+    device=$(losetup --find --show "$SHARED/$1.img")
+    stat -c '%Hr %Lr' "$device" >"$SHARED/$1.device"
+    # a device that is detached while it is open goes away with its last user
+    exec 8<"$device"
+    losetup --detach "$device"
+    # shellcheck disable=SC2016
+    setsid bash -c 'cd /; while [ -e "$1" ]; do sleep 1; done' hold "$SHARED/$1.img" </dev/null &>/dev/null &
+    exec 8<&-
+}
+
+# plug NAME PATH: gives this container the loop device under that path, also after a reboot.
+plug() {
+    local major minor
+    read -r major minor <"$SHARED/$1.device"
+    rm -f "$2"
+    mknod "$2" b "$major" "$minor"
+    echo "b $2 0600 - - - $major:$minor" >"/etc/tmpfiles.d/disk-${2##*/}.conf"
+}
+
+# A container has no device mapper, so LVM only writes its metadata, and a stand-in activates the volume.
+without_device_mapper() {
+    sed -i 's/^global {/& activation = 0/; s/^devices {/& obtain_device_list_from_udev = 0 sysfs_scan = 0/' /etc/lvm/lvm.conf
+    install_agent loop-volume /usr/lib/ocf/resource.d/heartbeat/LVM-activate
+}
+
+# A service that appends each line from port 7100 to /var/lib/shop/records, and answers when that is synced.
+install_shop() {
+    useradd --system --uid "${1:-900}" shop
+    install -m 755 "$TESTS/disks/shop.py" /usr/local/bin/shop
+    printf '%s\n' '[Service]' User=shop StateDirectory=shop 'ExecStart=/usr/bin/python3 -IS /usr/local/bin/shop' \
+        '[Install]' WantedBy=multi-user.target >/etc/systemd/system/shop.service
+    install -d -o shop -g shop /var/lib/shop
+}
+
+# shop_writer PAUSE: a client for the directive 'writes'. It reaches the service only on its own host.
+shop_writer() {
+    local number answer never
+    exec {never}<> <(:)
+    while read -r number; do
+        read -r -t "$1" -u "$never" || true
+        answer=refused
+        if exec 3<>/dev/tcp/127.0.0.1/7100; then
+            echo "$number" >&3 && read -r -u 3 answer || answer=lost
+            exec 3>&-
+        fi 2>/dev/null
+        echo "$answer"
+    done
+}
+
+# Waits until the service of this host has stored a record.
+await_shop() { touch /run/begun; await test /var/lib/shop/records -nt /run/begun; }
+
+# fill_directory DIRECTORY: gives it what a careless copy would lose.
+fill_directory() (
+    cd "$1"
+    mkdir -p sub/empty
+    head -c 3000000 /dev/urandom >sub/large
+    ln sub/large hard-link
+    ln -s nowhere link
+    mkfifo fifo
+    truncate -s 40M holes
+    echo odd >$'-a name\nwith a line break'
+    python3 -c 'import os; os.setxattr("holes", "user.note", b"kept"); os.setxattr(".", "user.top", b"kept")'
+    chown -R shop: sub
+    chmod 2750 .
+)
+
+# fingerprint DIRECTORY: all that a copy has to keep, apart from the records that the service goes on writing.
+fingerprint() (
+    cd "$1"
+    find . ! -name records ! -name '.alive-*' \( -type d -printf '%p %y %m %U %G\n' -o -printf '%p %y %m %U %G %n %s %T@ %l\n' \) | sort
+    sha256sum sub/large
+    test "$(stat -c %b holes)" -lt 100
+    python3 -c 'import os; print(os.getxattr("holes", "user.note"), os.getxattr(".", "user.top"))'
+)
+
+# changes_nothing TEXT COMMAND...: it is refused with this text, and the configuration, the service and the unused test disks stay the same.
+changes_nothing() {
+    local before
+    before=$(shop_state)
+    refused "$@"
+    diff - <(shop_state) <<<"$before"
+}
+shop_state() { cibadmin -Q -o configuration; systemctl show -P MainPID shop; mounted /var/lib/shop || cksum "$SHARED"/*.img; }
+
+disk_says() { systole disk status | grep -F -- "$1"; }
+
+shop_can_promote() { [[ $(crm_attribute -N "$1" -n master-shop-drbd -l reboot -Gq) == 10000 ]]; }
+
+# lose_power_at N/COUNT COMMAND...: stops the command when it announces that step. The script then cuts the power.
+lose_power_at() {
+    systemd-run -q --unit interrupted -p StandardOutput=file:/run/interrupted -p StandardError=inherit "${@:2}"
+    PAUSE=0.1 HOSTS=other PATIENCE=1800 await has_announced "$1"
+    systemctl kill --signal STOP interrupted
+}
+has_announced() { [[ -e /run/interrupted && $(</run/interrupted) == *"[$1]"* ]]; }
