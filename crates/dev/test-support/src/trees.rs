@@ -110,7 +110,7 @@ fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
             format!("--reinstall pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs\n{more}")
         }
         // the rest was copied with the fresh tree
-        Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\npgbackrest\nnginx php-fpm php-pgsql mediawiki\n".to_owned(),
+        Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\npgbackrest\nnginx php-fpm php-pgsql mediawiki lvm2 kmod psmisc\n".to_owned(),
         Kind::Database(_) => "resource-agents-paf iptables\n".to_owned(),
         Kind::Services => SERVICES.to_owned(),
     };

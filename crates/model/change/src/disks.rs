@@ -1,4 +1,4 @@
-//! How the disks of `systole disk add` look in the configuration (`docs/reference/disks.md`).
+//! How the disks of `systole disk add` look in the configuration (`docs/reference/disk-layout.md`).
 
 use std::collections::BTreeSet;
 

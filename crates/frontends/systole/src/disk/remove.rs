@@ -157,7 +157,7 @@ impl Plan {
         let nodes = Vec::from_iter(self.others.iter().cloned().chain([here.to_owned()]));
         steps.push(hosts::step(&nodes, name, "the record of the disk is removed", vec![Task::Forget]));
         for node in &self.absent {
-            steps.note(&format!("{node} does not answer, so it keeps the disk's files, and cannot start {name} (docs/reference/disks.md)."));
+            steps.note(&format!("{node} does not answer, so it keeps the disk's files, and cannot start {name} (docs/reference/disk-layout.md)."));
         }
         steps
     }

@@ -1,4 +1,4 @@
-//! What a host does for `systole disk` (`docs/internals/disks.md`).
+//! What a host does for `systole disk` (`docs/internals/disk-steps.md`).
 //!
 //! A command can be killed at any moment, and the CIB can be old after a power loss. So each [`Task`] can be repeated, and a task
 //! that overwrites something first looks at the disk itself.
