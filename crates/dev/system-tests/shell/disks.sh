@@ -59,7 +59,7 @@ await_shop() { touch /run/begun; await test /var/lib/shop/records -nt /run/begun
 
 # fill_directory DIRECTORY: gives it what a careless copy would lose.
 fill_directory() (
-    cd "$1"
+    cd "$1" || exit
     mkdir -p sub/empty
     head -c 3000000 /dev/urandom >sub/large
     ln sub/large hard-link
@@ -74,7 +74,7 @@ fill_directory() (
 
 # fingerprint DIRECTORY: all that a copy has to keep, apart from the records that the service goes on writing.
 fingerprint() (
-    cd "$1"
+    cd "$1" || exit
     find . ! -name records ! -name '.alive-*' \( -type d -printf '%p %y %m %U %G\n' -o -printf '%p %y %m %U %G %n %s %T@ %l\n' \) | sort
     sha256sum sub/large
     test "$(stat -c %b holes)" -lt 100
