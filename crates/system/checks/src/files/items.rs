@@ -38,6 +38,12 @@ pub(crate) struct Report {
     pub has_config: bool,
 }
 
+/// Whether `systole disk` has renamed this directory, as in `images.saved-20270105-103026`. No service uses it any more.
+fn is_saved(path: &str) -> bool {
+    let time = path.rsplit_once(".saved-").map(|(_, time)| time.trim_end_matches('+'));
+    time.is_some_and(|it| it.len() == 15 && it.chars().all(|it| it.is_ascii_digit() || it == '-'))
+}
+
 pub(crate) fn report(host: &Host, seeds: &Seeds) -> Report {
     let unit = search::unit_of(seeds);
     if unit.is_none() && seeds.added.is_empty() {
@@ -48,8 +54,8 @@ pub(crate) fn report(host: &Host, seeds: &Seeds) -> Report {
     let mut report = of_files(host, &files, user, &seeds.data);
     report.issues.clone_from(&files.issues);
     let name = seeds.unit.as_deref().unwrap_or_default().trim_end_matches(".service");
-    let local_data =
-        files.local_data.iter().map(|it| view::health::hosts::local_data(name, &it.to_string_lossy()));
+    let in_use = files.local_data.iter().map(|it| it.to_string_lossy()).filter(|it| !is_saved(it));
+    let local_data = in_use.map(|it| view::health::hosts::local_data(name, &it));
     report.issues.extend(local_data.filter(|_| unit.is_some()));
     let own_root = unit.as_ref().and_then(search::own_root).and_then(|it| report.untested.take(&it));
     report.gap =
