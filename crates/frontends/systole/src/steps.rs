@@ -55,6 +55,16 @@ pub fn finish(command: &str, outcome: Result<(), commands::Problem>) -> std::pro
     code.into()
 }
 
+/// The error of a command that cannot do what was asked.
+pub fn refusal(text: impl Into<String>) -> commands::Problem {
+    commands::Problem::new(commands::exit::ERROR, text)
+}
+
+/// For an error before the first step.
+pub fn unchanged(problem: commands::Problem) -> commands::Problem {
+    problem.followed_by("Nothing was changed.")
+}
+
 /// For a command that reads the host's keys or copies its files.
 pub fn require_root() -> Result<(), commands::Problem> {
     match rustix::process::geteuid().is_root() {

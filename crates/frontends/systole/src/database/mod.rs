@@ -21,7 +21,7 @@ use commands::{Effect, Problem, exit};
 use postgresql_types::Database;
 
 use crate::format::Format;
-use crate::steps::finish;
+use crate::steps::{finish, refusal, unchanged};
 pub use switchover::switch_over;
 
 #[derive(Debug, clap::Subcommand)]
@@ -57,14 +57,6 @@ pub fn run(command: &Command) -> ExitCode {
         Command::MirrorSettings(arguments) => finish("database mirror-settings", arguments.run()),
         Command::Remove(arguments) => finish("database remove", arguments.run()),
     }
-}
-
-fn refusal(text: impl Into<String>) -> Problem {
-    Problem::new(exit::ERROR, text)
-}
-
-fn unchanged(problem: Problem) -> Problem {
-    problem.followed_by("Nothing was changed.")
 }
 
 /// The database with this name, or the only one.

@@ -19,7 +19,7 @@ use commands::{Effect, Problem, Session, exit};
 use host::disk::{Disk, Layout, State};
 
 use crate::format::Format;
-use crate::steps::finish;
+use crate::steps::{finish, refusal, unchanged};
 
 #[derive(Debug, clap::Subcommand)]
 #[command(defer = true)]
@@ -80,17 +80,9 @@ fn lock(is_dry_run: bool) -> Result<Option<std::fs::File>, Problem> {
     (!is_dry_run).then(|| host::disk::lock_command(&host::Places::system()).map_err(local)).transpose()
 }
 
-fn refusal(text: impl Into<String>) -> Problem {
-    Problem::new(exit::ERROR, text)
-}
-
 /// For what this process does on its own host.
 fn local(error: std::io::Error) -> Problem {
     refusal(commands::plain(&error.to_string()))
-}
-
-fn unchanged(problem: Problem) -> Problem {
-    problem.followed_by("Nothing was changed.")
 }
 
 /// The name of the service that the user means.

@@ -222,10 +222,7 @@ impl Plan {
 
 /// Gives the size of the data.
 fn check_room(disk: &Disk) -> Result<u64, Problem> {
-    let at_terminals = directory::users(&disk.directory)
-        .into_iter()
-        .filter(|it| it.has_terminal || it.pid == std::process::id());
-    directory::refuse_users(&disk.directory, &Vec::from_iter(at_terminals)).map_err(local)?;
+    directory::refuse_interactive_users(&disk.directory).map_err(local)?;
     let (bytes, free) = (
         directory::inventory(&disk.directory).map_err(local)?.bytes,
         copy::room_for_return(disk).map_err(local)?,

@@ -180,6 +180,16 @@ pub fn refuse_users(directory: &Path, users: &[User]) -> io::Result<()> {
     )))
 }
 
+/// For the time before the service stops, while its own processes still use the directory.
+///
+/// # Errors
+/// This command, or a process at a terminal, uses it.
+pub fn refuse_interactive_users(directory: &Path) -> io::Result<()> {
+    let mut all = users(directory);
+    all.retain(|it| it.has_terminal || it.pid == std::process::id());
+    refuse_users(directory, &all)
+}
+
 fn sibling(directory: &Path, suffix: &str) -> PathBuf {
     let mut name = directory.as_os_str().to_owned();
     name.push(suffix);

@@ -143,10 +143,7 @@ impl Plan {
         left.retain(|it| !it.starts_with(&path));
         directory::check(&host::Places::system(), &path).map_err(local)?;
         refuse(survey::other_owners(watch, configuration, &service, &path, origin)?)?;
-        let at_terminals = Vec::from_iter(
-            directory::users(&path).into_iter().filter(|it| it.has_terminal || it.pid == std::process::id()),
-        );
-        directory::refuse_users(&path, &at_terminals).map_err(local)?;
+        directory::refuse_interactive_users(&path).map_err(local)?;
         let data = directory::inventory(&path).map_err(local)?;
 
         let query = Query {
@@ -185,7 +182,7 @@ impl Plan {
             layout,
             units: units.names,
         };
-        check_placement(watch, now, &disk)?;
+        check_configuration(watch, now, &disk)?;
         Ok(Plan {
             hosts: found.iter().filter_map(|(node, it)| host_line(node, it, &disk)).collect(),
             disk,
@@ -401,8 +398,8 @@ fn link(found: &BTreeMap<String, Inspection>, links: &PerNode) -> Result<Link, P
     Link::free(found.values(), addresses).ok_or_else(|| refusal("no port or minor is free for DRBD"))
 }
 
-/// The finished configuration has to be valid, and a service that is up has to start on this host.
-fn check_placement(watch: &mut Watch<'_>, now: &Snapshot, disk: &Disk) -> Result<(), Problem> {
+/// The finished configuration has to be valid, and the cluster has to manage the service.
+fn check_configuration(watch: &mut Watch<'_>, now: &Snapshot, disk: &Disk) -> Result<(), Problem> {
     let (edits, mut after) = (Edits::new(disk), now.configuration.clone());
     edits.add_provider(&mut after)?;
     edits.join(&mut after)?;
