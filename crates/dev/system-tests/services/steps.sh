@@ -8,10 +8,12 @@ packages() { echo "${packages//,/ }"; }
 process() { echo "$process"; }
 main_pid() { pgrep -x -P 1 "$process"; }
 
+# shellcheck disable=SC2016
 install_client() {
     local command=$client
     [[ $client != http:* ]] || command="curl -sSf -o /dev/null $client"
-    printf '#!/bin/bash\n%s\n' "$command" | install -D /dev/stdin "/etc/systole/service-checks.d/$unit"
+    # 'crash' takes this lock
+    printf '#!/bin/bash\nexec 9<"$0"; flock -s 9\n%s\n' "$command" | install -D /dev/stdin "/etc/systole/service-checks.d/$unit"
 }
 
 # The copy on this host is adopted without a restart, unless its socket has yet to start. That is so for MariaDB until the first boot.
@@ -27,7 +29,26 @@ add() {
 
 answers() { timeout 10 "/etc/systole/service-checks.d/$unit" >/dev/null; }
 is_served() { await answers; }
-crash() { kill -KILL "$(main_pid)"; }
+has_socket() { systemctl -q is-active "$unit.socket"; }
+
+# A client of its socket would start the unit again before the monitor runs, so the service's check waits meanwhile.
+crash() (
+    if ! has_socket; then kill -KILL "$(main_pid)"; return; fi
+    exec 9<"/etc/systole/service-checks.d/$unit"
+    flock 9
+    kill -KILL "$(main_pid)"
+    await has_failed
+)
+
+# The socket or the cluster may be the first to start it again.
+crash_with_client() {
+    has_socket || return 0
+    local old
+    old=$(main_pid)
+    kill -KILL "$old"
+    await test ! -e "/proc/$old"
+    is_served
+}
 
 # Stops all processes of its unit.
 hang() {
