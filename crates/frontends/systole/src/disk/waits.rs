@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use commands::Problem;
 use commands::watch::{Snapshot, Watch};
-use view::health::replication::{Condition, Replication};
+use view::health::replication::{Condition, Member, Replication};
 use view::why::{CopyTrouble, Manager};
 
 use super::refusal;
@@ -35,6 +35,28 @@ pub fn until_serving(watch: &mut Watch<'_>, id: &str, node: &str) -> Result<(), 
 /// The copies of the DRBD primitive `id`.
 pub fn copies<'s>(now: &'s Snapshot, id: &str) -> Option<&'s Replication> {
     now.survey.disks().find(|it| it.id == id)
+}
+
+/// Waits for the standbys of a service's replicated disks that are being resynchronised. Until then, such a node could serve only
+/// for as long as its peer stays up.
+pub fn until_resynchronised(watch: &mut Watch<'_>, service: &str) -> Result<(), Problem> {
+    let now = Snapshot::of(watch.session)?;
+    if now.survey.disks().all(|it| it.resyncing().next().is_none()) {
+        return Ok(());
+    }
+    let health = commands::health::assess(&now.configuration, Some(&now.live));
+    let ids =
+        health.disks.iter().filter(|it| health.name(&it.id) == service).flat_map(|it| &it.replicated_by);
+    for data in ids.filter_map(|id| copies(&now, id)) {
+        let is_standby = |it: &&Member| data.primary().is_none_or(|primary| primary.node != it.node);
+        for Member { node, .. } in data.resyncing().filter(is_standby) {
+            (watch.say)(&format!(
+                "The disk of {service} is being resynchronised on {node}, so the move waits."
+            ));
+            until_current(watch, &data.id, node)?;
+        }
+    }
+    Ok(())
 }
 
 /// Waits until the copy on this node is current. The timeout begins again with each percent.

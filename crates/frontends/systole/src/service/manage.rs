@@ -3,9 +3,12 @@
 use change::Configuration;
 use change::services::{Service, Services};
 use commands::outlook::Outlook;
-use commands::{Problem, Session, exit, own};
+use commands::{Problem, Session, copies, exit, own};
 
-use crate::trial;
+use crate::{steps, trial};
+
+/// How long a move waits for a resynchronisation that makes no progress.
+const RESYNC_STALL_SECONDS: u32 = 900;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -51,6 +54,11 @@ impl Move {
         words.extend(self.node.as_deref());
         if service.is_database() && service.is_called(name) {
             return crate::database::switch_over(&mut session, &service.name, self.node.as_deref());
+        }
+        // in a dry run, no resynchronisation would end
+        if std::env::var_os(copies::VARIABLE).is_none() {
+            let mut watch = steps::watch(&mut session, RESYNC_STALL_SECONDS);
+            crate::disk::until_resynchronised(&mut watch, &service.name).map_err(steps::unchanged)?;
         }
         eprintln!("Moving {name}...");
         let ended = own::ask("pcs", &words);
