@@ -29,6 +29,7 @@ mod man_pages;
 mod metrics;
 mod node;
 mod notify;
+mod preconditions;
 mod reference;
 mod rehearsal;
 mod remote;

@@ -13,8 +13,9 @@ use postgresql_types::jobs::{Job, Replaces};
 use postgresql_types::{Database, size};
 
 use super::address::{is_left, take_over};
-use super::survey::{self, Survey, refuse};
+use super::survey::Survey;
 use super::{find, hosts, progress, refusal, unchanged};
+use crate::preconditions::{of_cluster, refuse};
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -178,9 +179,7 @@ impl Add {
             .find(|it| configuration.defines(it));
         let taken = taken
             .map(|id| format!("the id {id} is in use: remove that resource, or choose another with --name"));
-        refuse(
-            survey::of_cluster(&now, &nodes, "two primaries could run").into_iter().chain(taken).collect(),
-        )?;
+        refuse(of_cluster(&now, &nodes, "two primaries could run").into_iter().chain(taken).collect())?;
         eprintln!("Checking {}...", nodes.join(", "));
         let survey = Survey::take(watch.session, &first, &nodes, self.port)?;
         let prefix = match has_address {

@@ -9,7 +9,7 @@ mod progress;
 mod rebuild;
 mod remove;
 mod status;
-pub mod survey;
+mod survey;
 mod switchover;
 
 use std::process::ExitCode;

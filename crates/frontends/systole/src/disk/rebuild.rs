@@ -9,9 +9,10 @@ use postgresql_types::size;
 use view::health::replication::{Condition, Member};
 use view::why::CopyTrouble;
 
-use super::add::{references, refuse};
+use super::add::references;
 use super::edits::{self, Edits, edit};
 use super::{Found, hosts, is_replicated, refusal, unchanged, waits};
+use crate::preconditions::refuse;
 
 #[derive(Debug, clap::Args)]
 #[command(

@@ -70,7 +70,12 @@ pub fn check(places: &Places, path: &Path) -> io::Result<()> {
 fn mount_points(table: &[u8]) -> impl Iterator<Item = PathBuf> + use<> {
     let text = String::from_utf8_lossy(table);
     let lines = text.lines().filter(|it| !it.trim_start().starts_with('#'));
-    Vec::from_iter(lines.filter_map(|it| it.split_whitespace().nth(1)).map(PathBuf::from)).into_iter()
+    Vec::from_iter(
+        lines
+            .filter_map(|it| it.split_whitespace().nth(1))
+            .map(|it| PathBuf::from(platform::mounts::unescape(it))),
+    )
+    .into_iter()
 }
 
 /// What a directory has, with all below it.

@@ -1,6 +1,7 @@
 //! `systole disk add`. The original directory counts until the file system's label changes, and the disk from then on. The hosts
 //! decide that from the disk itself, so a repeat can go through all steps again.
 
+mod layout;
 mod measure;
 mod options;
 mod plan;
@@ -19,7 +20,7 @@ use super::{hosts, is_replicated, local, unchanged, waits};
 pub use options::Add;
 use options::PerNode;
 use plan::Plan;
-pub use survey::{references, refuse};
+pub use survey::references;
 
 impl Add {
     fn mode(&self) -> Mode {

@@ -11,7 +11,6 @@ use commands::watch::Watch;
 use commands::{Problem, exit};
 use host::disk::Inspection;
 
-pub use crate::database::survey::refuse;
 use crate::disk::refusal;
 
 /// These cut a host off from its disks, and leave it running.
