@@ -71,8 +71,11 @@ impl DiskParts<'_> {
     /// The mount during the copy. It has no monitor, because the copy unmounts it for a moment.
     pub fn filling(&self, directory: &str) -> Vec<Change> {
         let id = self.ids().filling;
-        let mount =
-            self.mount(&id, directory).operation("monitor", &[("interval", "60s"), ("enabled", "false")]);
+        let mount = self
+            .mount(&id, directory)
+            .operation("monitor", &[("interval", "60s"), ("enabled", "false")])
+            // a disabled monitor does not give the probe its timeout
+            .operation("monitor", &[("interval", "0s"), ("timeout", "60s")]);
         let constraints = match self.is_replicated {
             true => with_promoted(&id, &self.provider_id()),
             false => follows(&id, &self.provider_id(), None, "start"),
