@@ -23,7 +23,7 @@ use crate::{mirror, server};
 const TICK: Duration = Duration::from_millis(250);
 
 /// Between checks without a change, and between those after a flaw.
-const USUAL: Duration = seconds(10);
+const USUAL: Duration = seconds(20);
 const FLAWED: Duration = seconds(3);
 
 /// The values of `synchronous_commit` with which a standby has stored each acknowledged commit.

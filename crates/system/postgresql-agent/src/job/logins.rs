@@ -14,7 +14,7 @@ use crate::process::seconds;
 use crate::query::Access;
 
 /// Between rounds, and between those after a failure.
-const USUAL: Duration = seconds(10);
+const USUAL: Duration = seconds(20);
 const FAILING: Duration = seconds(3);
 
 /// Fewer failures in a row may be a restart, or a lost host that the cluster still shows. Three timeouts take 21 s.
