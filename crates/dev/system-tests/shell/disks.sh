@@ -101,3 +101,56 @@ lose_power_at() {
     systemctl kill --signal STOP interrupted
 }
 has_announced() { [[ -e /run/interrupted && $(</run/interrupted) == *"[$1]"* ]]; }
+
+# add_virtual_disk SERVICE KIND [WRAPPER...]: on a VM. KIND is shared or replicated.
+add_virtual_disk() {
+    local options=(--device /dev/disk/by-id/virtio-shared)
+    [ "$2" = shared ] || options=(--device /dev/disk/by-id/virtio-local --link node1=10.88.2.1 --link node2=10.88.2.2)
+    "${@:3}" systole disk add "$1" "${options[@]}" "--$2" -y
+}
+
+# has_label KIND LABEL: the file system of the service 'shop'.
+has_label() { [[ $(e2label "$([ "$1" = shared ] && echo /dev/shop_disk/data || echo /dev/drbd0)") == "$2" ]]; }
+
+# Runs 'systole disk grow shop' until the volume has grown and the file system has not. The script then cuts the power.
+lose_power_in_growth() {
+    # shellcheck disable=SC2016
+    hook /usr/sbin/resize2fs '[ ! -e /run/same-boot ] || { touch /run/growing; sleep 3000; }; exec $real "$@"'
+    mark_boot
+    sync
+    systemd-run -q --unit interrupted systole disk grow shop
+    await test -e /run/growing
+}
+
+# mariadb_writer PAUSE: a client for the directive 'writes'. It reaches MariaDB only on its own host.
+mariadb_writer() {
+    local number never
+    exec {never}<> <(:)
+    while read -r number; do
+        read -r -t "$1" -u "$never" || true
+        if [ -S /run/mysqld/mysqld.sock ] && mariadb -e "INSERT INTO shop.records VALUES ($number)" 2>/dev/null; then
+            : >/run/written
+            echo "ok $HOSTNAME"
+        else
+            echo failed
+        fi
+    done
+}
+
+# Waits until MariaDB on this host has stored a record.
+await_mariadb() { rm -f /run/written; await test -e /run/written; }
+
+mariadb_can_promote() { [[ $(crm_attribute -N "$1" -n master-mariadb-drbd -l reboot -Gq) == 10000 ]]; }
+mariadb_is_replicated() { drbd_is ds:UpToDate/UpToDate && no_fence_constraint && mariadb_can_promote node1 && mariadb_can_promote node2; }
+
+# On a VM, before its first boot.
+install_mariadb() { apt-get -qq install mariadb-server; systemctl disable mariadb; }
+
+# An emulated machine spends all its time in the monitors of a disk, so they run at a fifth of their rate. DRBD's agent, which is the
+# slowest, also gets more time.
+slow_monitors() {
+    cibadmin -Q -o resources | perl -pe 's/ interval="(9|11|20|30)s"/" interval=\"" . 5 * $1 . "s\""/e;
+        s/ timeout="\w+"/ timeout="601s"/ if /<op .*id="[^"]*-drbd-/' >/run/resources.xml
+    cibadmin --replace -o resources --xml-file /run/resources.xml
+    settle
+}

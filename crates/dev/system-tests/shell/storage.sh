@@ -1,10 +1,11 @@
 # shellcheck shell=bash
 # Functions of the storage clusters' scripts.
 
-# Adapts the guides to emulated machines: long timeouts, and monitors at a tenth of their rate.
+# Adapts the guides to emulated machines: long timeouts, monitors at a tenth of their rate, and a token that rests soon
+# after a message.
 [ ! -e /root/slow-host ] || pcs() {
     case "$1 $2" in
-    'cluster setup') set -- "$@" totem "token=${TOKEN:-10000}" ;;
+    'cluster setup') set -- "$@" totem "token=${TOKEN:-10000}" seqno_unchanged_const=2 ;;
     'quorum device') set -- "${@:1:3}" timeout=30000 "${@:4}" ;;
     'cluster cib-push') sed -Ei '/<op /{/timeout="601s"/!{s/ timeout="[^"]*"//; s/ interval="([1-9][0-9]*)/&0/; s/<op /&timeout="601s" /}}' "$3" ;;
     esac

@@ -39,8 +39,18 @@ const SLOW_BUILDS: [&str; 5] = [
 ];
 
 /// The tests on VMs that a release must pass, because only they can show these lost writes.
-const LOST_WRITES: [&str; 4] =
-    ["vms::disk-exit", "vms::disk-replicated", "vms::disk-shared", "vms::drbd-fencing"];
+const LOST_WRITES: [&str; 10] = [
+    "vms::disk-exit",
+    "vms::disk-mariadb-replicated",
+    "vms::disk-mariadb-shared",
+    "vms::disk-nfs",
+    "vms::disk-power",
+    "vms::disk-replicated",
+    "vms::disk-shared",
+    "vms::disk-shared-faults",
+    "vms::disk-stalemate",
+    "vms::drbd-fencing",
+];
 
 /// The site test, except its row in CI.
 const SITES: &str = "acceptance::site-";

@@ -7,7 +7,7 @@ packages="linux-image-amd64 systemd-sysv udev dbus openssh-server iproute2 procp
     pacemaker-resource-agents python3 netbase iputils-arping libpam-runtime sbd corosync-qdevice corosync-qnetd
     dlm-controld gfs2-utils lvm2 lvm2-lockd drbd-utils nfs-kernel-server fence-agents libpacemaker1"
 # The machines have no uplink, so what tests install later waits in apt's cache.
-cached="pacemaker pacemaker-cli-utils pcs ocfs2-tools postgresql"
+cached="pacemaker pacemaker-cli-utils pcs ocfs2-tools postgresql mariadb-server"
 
 echo "  installing Debian's base system"
 mkdir "$out"

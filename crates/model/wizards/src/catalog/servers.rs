@@ -76,7 +76,7 @@ pub(super) const NFS: Wizard = Wizard {
     category: Category::Server,
     title: "NFS server",
     about: "A file system, the NFS server with its state on it, one export, and the address that clients mount. \
-            On Debian, prepare the hosts as in docs/guides/drbd-nfs.md, or the server fails to stop.",
+            On Debian, prepare the hosts as in docs/guides/nfs.md, or the server fails to stop.",
     parameters: &[
         ID,
         required("device", Kind::Text, "block device with the file system"),
