@@ -167,9 +167,50 @@ pub fn bar(
     configuration.append(rule, "expression", &attributes);
 }
 
+/// Makes the constraint `id` of DRBD's fence handler name `survivor`. The handler compares that constraint with its own text, and
+/// fails if they differ, which blocks the promotion. So one that exists keeps its form, and a new one is added only if the promotion
+/// is forced, because the handler does not run then.
+pub fn hand_over(configuration: &mut Configuration, id: &str, clone: &str, survivor: &str, is_forced: bool) {
+    let parts = configuration.by_id(id).map(|it| configuration.descendants(it)).unwrap_or_default();
+    match parts.into_iter().find(|it| configuration.name(*it) == "expression") {
+        Some(expression) => configuration.document.set_attribute(expression, "value", survivor),
+        None if is_forced => bar(configuration, id, clone, Some("Master"), Some(survivor)),
+        None => {}
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_constraint_of_the_fence_handler_keeps_its_form() {
+        let constraint = |role: &str, node: &str| {
+            format!(
+                "<rsc_location rsc='c' id='fence'><rule role='{role}' score='-INFINITY' id='rule'>\
+                 <expression attribute='#uname' operation='ne' value='{node}' id='expr'/></rule></rsc_location>"
+            )
+        };
+        let with = |constraints: &str| {
+            let text =
+                format!("<cib><configuration><constraints>{constraints}</constraints></configuration></cib>");
+            Configuration::new(xml::Document::parse(&text).unwrap())
+        };
+        let after = |constraints: &str, is_forced: bool| {
+            let mut configuration = with(constraints);
+            hand_over(&mut configuration, "fence", "c", "b", is_forced);
+            configuration
+        };
+        let text = |it: Configuration| it.document.to_string();
+        for (role, is_forced) in
+            [("Master", false), ("Master", true), ("Promoted", false), ("Promoted", true)]
+        {
+            assert_eq!(text(after(&constraint(role, "a"), is_forced)), text(with(&constraint(role, "b"))));
+        }
+        assert_eq!(text(after("", false)), text(with("")));
+        let new = text(after("", true));
+        assert!(new.contains(r#"role="Master""#) && new.contains(r#"value="b""#), "{new}");
+    }
 
     #[test]
     fn a_mark_is_read_from_its_id() {

@@ -120,11 +120,12 @@ fn steps<'a>(found: &'a Found, plan: &'a Plan, edits: &'a Edits<'a>) -> Steps<'a
         };
         (ended.code == 0).then_some(()).ok_or_else(|| refusal(ended.stderr.trim()))
     });
-    // as DRBD's handler would, which a forced promotion does not run; the handler removes it after the next resynchronisation
+    let is_forced = found.states.answered[survivor].copy.as_deref() != Some("UpToDate");
+    // DRBD's handler removes it after the next resynchronisation
     let id = format!("drbd-fence-by-handler-{}-{}", found.disk.name(), edits.ids.clone);
     steps.then(format!("only {survivor} may be promoted"), move |watch| {
         edit(watch, |it| {
-            disks::bar(it, &id, &edits.ids.clone, Some("Promoted"), Some(survivor));
+            disks::hand_over(it, &id, &edits.ids.clone, survivor, is_forced);
             Ok(())
         })?;
         let is_started = |now: &_| {
