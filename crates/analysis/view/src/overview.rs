@@ -154,7 +154,14 @@ fn facts(health: &Health, status: &Status) -> impl Iterator<Item = String> {
     let partly = &up & &tops(&|it| it.state == State::Disabled);
     let (up, blocked) = (&up - &partly, &blocked - &partly);
     let is_ready = health.level() == Level::Ok && health.services.iter().all(|it| it.bound_to.is_none());
-    let is_well = not_up.is_empty() && degraded.is_empty() && excess(health).is_none();
+    let unfinished = health.risks.iter().find_map(|it| match &it.cause {
+        Cause::Unfinished { service, command, is_stopped: true } => {
+            Some(format!("{service} is stopped until '{command}' has finished"))
+        }
+        _ => None,
+    });
+    let is_well =
+        not_up.is_empty() && degraded.is_empty() && excess(health).is_none() && unfinished.is_none();
     let well = match say(&up, "service", ["is up", "are up"]) {
         None if health.services.is_empty() => "there are no services yet".to_owned(),
         None => "no service is running".to_owned(),
@@ -168,6 +175,7 @@ fn facts(health: &Health, status: &Status) -> impl Iterator<Item = String> {
         excess(health),
         lacks_quorum.then(|| "no quorum".to_owned()),
         say(&down, "service", ["is down", "are down"]),
+        unfinished,
         say(&(&not_up - &down), "service", ["is starting", "are starting"]),
         say(&degraded, "service", ["is degraded", "are degraded"]),
         say(&unmonitored, "service", ["is not monitored", "are not monitored"]),

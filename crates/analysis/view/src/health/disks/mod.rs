@@ -137,14 +137,12 @@ pub(crate) fn unfinished(configuration: &cib::config::Configuration, mark: &Mark
     Cause::Unfinished { service: mark.service.clone(), command: mark.command(), is_stopped }
 }
 
-/// The unfinished commands whose service still runs. A stopped one has the same cause already.
+/// The unfinished commands. A service that one has stopped counts as disabled, so nothing else would warn of it.
 pub(super) fn risks(cib: &cib::Cib) -> Vec<super::Finding> {
     let causes =
         BTreeSet::from_iter(Mark::all(&cib.configuration).map(|it| unfinished(&cib.configuration, &it)));
     let finding = |cause: Cause| match &cause {
-        Cause::Unfinished { service, is_stopped: false, .. } => {
-            Some(super::Finding { resources: vec![service.clone()], cause })
-        }
+        Cause::Unfinished { service, .. } => Some(super::Finding { resources: vec![service.clone()], cause }),
         _ => None,
     };
     causes.into_iter().filter_map(finding).collect()
