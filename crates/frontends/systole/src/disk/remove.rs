@@ -166,6 +166,8 @@ impl Plan {
         let name = &*self.disk.service;
         let stopping =
             Step::new(format!("{name} stops, and the disk stays mounted on {}", self.here), move |watch| {
+                // later steps wait for an idle cluster, and the service would be down meanwhile
+                watch.idle()?;
                 copy::distrust_returned(&Places::system(), name).map_err(local)?;
                 let users = edits.users(&change::Configuration::new(watch.session.cib()?))?;
                 edit(watch, |it| {

@@ -56,7 +56,7 @@ impl Move {
             return crate::database::switch_over(&mut session, &service.name, self.node.as_deref());
         }
         // in a dry run, no resynchronisation would end
-        if std::env::var_os(copies::VARIABLE).is_none() {
+        if !copies::are_used() {
             let mut watch = steps::watch(&mut session, RESYNC_STALL_SECONDS);
             crate::disk::until_resynchronised(&mut watch, &service.name).map_err(steps::unchanged)?;
         }
