@@ -34,6 +34,7 @@ mod reference;
 mod rehearsal;
 mod remote;
 mod replay;
+mod resync;
 mod roll;
 mod schemas;
 mod service;

@@ -7,7 +7,8 @@ use host::disk::Task;
 use postgresql_types::size;
 
 use super::edits::Edits;
-use super::{Found, hosts, is_replicated, refusal, unchanged, waits};
+use super::{Found, hosts, is_replicated, refusal, unchanged};
+use crate::resync;
 
 /// The metadata of LVM or DRBD takes less than this, and a thousandth of the disk.
 const METADATA: u64 = 8 << 20;
@@ -43,7 +44,7 @@ impl Grow {
             steps.then(format!("{node}: the new space is synchronised"), move |watch| {
                 // the hosts report a resynchronisation only at their next check
                 watch.order_checks(api::CheckAction::Passive, vec![id.to_owned()])?;
-                waits::until_current(watch, id, &node)
+                resync::until_current(watch, id, &node)
             });
         }
         if steps.run(watch, Mode { dry_run: self.dry_run, yes: true })? {

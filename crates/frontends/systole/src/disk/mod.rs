@@ -18,8 +18,6 @@ use commands::watch::{Snapshot, Watch};
 use commands::{Effect, Problem, Session, exit};
 use host::disk::{Disk, Layout, State};
 
-pub use waits::until_resynchronised;
-
 use crate::format::Format;
 use crate::steps::{finish, refusal, unchanged};
 

@@ -8,6 +8,7 @@ use host::disk::Task;
 
 use super::edits::{Edits, edit};
 use super::{Found, hosts, is_replicated, refusal, unchanged, waits};
+use crate::resync;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -129,7 +130,7 @@ fn steps<'a>(found: &'a Found, plan: &'a Plan, edits: &'a Edits<'a>) -> Steps<'a
             Ok(())
         })?;
         let is_started = |now: &_| {
-            waits::copies(now, edits.provider())
+            resync::copies(now, edits.provider())
                 .and_then(|it| it.member(survivor))
                 .is_some_and(|it| it.role.is_some())
         };

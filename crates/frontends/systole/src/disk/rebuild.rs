@@ -11,8 +11,9 @@ use view::why::CopyTrouble;
 
 use super::add::references;
 use super::edits::{self, Edits, edit};
-use super::{Found, hosts, is_replicated, refusal, unchanged, waits};
+use super::{Found, hosts, is_replicated, refusal, unchanged};
 use crate::preconditions::refuse;
+use crate::resync;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -83,7 +84,7 @@ impl Rebuild {
         let (node, mut disk) = (&self.node, found.disk.clone());
         let source = found.active()?.0.clone();
         found.states.require(std::slice::from_ref(node))?;
-        let member = waits::copies(&found.now, Edits::new(&disk).provider()).and_then(|it| it.member(node));
+        let member = resync::copies(&found.now, Edits::new(&disk).provider()).and_then(|it| it.member(node));
         // DRBD's primary goes on with its peer's disk when its own has failed
         if source == *node && member.is_none_or(|it| it.condition == Condition::Current) {
             let name = &disk.service;
@@ -254,7 +255,7 @@ impl Rebuild {
         if plan.repair != Repair::Admit {
             steps.then(format!("{} gets what it lacks from {}", self.node, plan.source), move |watch| {
                 watch.order_checks(api::CheckAction::Passive, vec![edits.provider().to_owned()])?;
-                waits::until_current(watch, edits.provider(), &self.node)
+                resync::until_current(watch, edits.provider(), &self.node)
             });
         }
         steps.note(&format!("The disk:\n{}", plan.device_line));
@@ -267,7 +268,7 @@ impl Rebuild {
             edit(watch, |it: &mut Configuration| edits::apply(it, &[wizards::only_on(id, &self.node, "0")]))?;
         } else {
             let now = watch.idle()?;
-            let is_running = waits::copies(&now, id)
+            let is_running = resync::copies(&now, id)
                 .and_then(|it| it.member(&self.node))
                 .is_some_and(|it| it.role.is_some());
             // otherwise the cluster starts DRBD there

@@ -5,7 +5,7 @@ use change::services::{Service, Services};
 use commands::outlook::Outlook;
 use commands::{Problem, Session, copies, exit, own};
 
-use crate::{steps, trial};
+use crate::{resync, steps, trial};
 
 /// How long a move waits for a resynchronisation that makes no progress.
 const RESYNC_STALL_SECONDS: u32 = 900;
@@ -58,7 +58,7 @@ impl Move {
         // in a dry run, no resynchronisation would end
         if !copies::are_used() {
             let mut watch = steps::watch(&mut session, RESYNC_STALL_SECONDS);
-            crate::disk::until_resynchronised(&mut watch, &service.name).map_err(steps::unchanged)?;
+            resync::until_resynchronised(&mut watch, &service.name).map_err(steps::unchanged)?;
         }
         eprintln!("Moving {name}...");
         let ended = own::ask("pcs", &words);
