@@ -92,8 +92,6 @@ shop_state() { cibadmin -Q -o configuration; systemctl show -P MainPID shop; mou
 
 disk_says() { systole disk status | grep -F -- "$1"; }
 
-shop_can_promote() { [[ $(crm_attribute -N "$1" -n master-shop-drbd -l reboot -Gq) == 10000 ]]; }
-
 # lose_power_at N/COUNT COMMAND...: stops the command when it announces that step. The script then cuts the power.
 lose_power_at() {
     systemd-run -q --unit interrupted -p StandardOutput=file:/run/interrupted -p StandardError=inherit "${@:2}"
@@ -140,8 +138,7 @@ mariadb_writer() {
 # Waits until MariaDB on this host has stored a record.
 await_mariadb() { rm -f /run/written; await test -e /run/written; }
 
-mariadb_can_promote() { [[ $(crm_attribute -N "$1" -n master-mariadb-drbd -l reboot -Gq) == 10000 ]]; }
-mariadb_is_replicated() { drbd_is ds:UpToDate/UpToDate && no_fence_constraint && mariadb_can_promote node1 && mariadb_can_promote node2; }
+mariadb_is_replicated() { drbd_is ds:UpToDate/UpToDate && no_fence_constraint && can_promote node1 && can_promote node2; }
 
 # On a VM, before its first boot.
 install_mariadb() { apt-get -qq install mariadb-server; systemctl disable mariadb; }

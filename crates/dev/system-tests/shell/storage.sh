@@ -32,7 +32,9 @@ await_record() { touch /run/begun; await test "/srv/data/records/$HOSTNAME" -nt 
 
 drbd_is() { [[ -e /proc/drbd && $(</proc/drbd) == *"$1"* ]]; }
 no_fence_constraint() { lacks drbd-fence-by-handler cibadmin -Q -o constraints; }
-can_promote() { [[ $(crm_attribute -N "$1" -n master-disk -l reboot -Gq) == 10000 ]]; }
+
+# can_promote NODE: it has the full promotion score for the cluster's only DRBD resource.
+can_promote() { cibadmin -Q --xpath "//node_state[@uname='$1']//nvpair[starts-with(@name, 'master-')][@value='10000']" &>/dev/null; }
 
 # The last exit code of the fence handler: 4 if it found the peer alive, 7 if fenced, 5 if it gave up waiting.
 handler_result() { dmesg | grep 'fence-peer helper returned' | tail -n 1; }
