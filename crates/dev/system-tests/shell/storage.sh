@@ -36,6 +36,12 @@ no_fence_constraint() { lacks drbd-fence-by-handler cibadmin -Q -o constraints; 
 # can_promote NODE: it has the full promotion score for the cluster's only DRBD resource.
 can_promote() { cibadmin -Q --xpath "//node_state[@uname='$1']//nvpair[starts-with(@name, 'master-')][@value='10000']" &>/dev/null; }
 
+# After failed fencings. Without a failed resource, Pacemaker ignores a cleanup, and needs a change of the configuration.
+retry_fencing() {
+    crm_resource --cleanup
+    [ -e /usr/bin/systole ] || crm_attribute -n last-lrm-refresh -v "$EPOCHSECONDS"
+}
+
 # The last exit code of the fence handler: 4 if it found the peer alive, 7 if fenced, 5 if it gave up waiting.
 handler_result() { dmesg | grep 'fence-peer helper returned' | tail -n 1; }
 
