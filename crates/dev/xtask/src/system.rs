@@ -55,7 +55,7 @@ pub fn jobs(tests: Vec<String>, seconds: impl Fn(&str) -> Option<u64>) -> Vec<Ve
 
 /// Whether a test boots hosts, and installs the packages on them.
 pub fn is_on_packages(test: &str) -> bool {
-    ["acceptance::", "database::", "machines::", "random::", "services::", "vms::"]
+    ["acceptance::", "database::", "disks::", "machines::", "random::", "services::", "vms::"]
         .iter()
         .any(|group| test.starts_with(group))
 }
