@@ -167,6 +167,11 @@ fn clean_up(resource: &str, node: &str) {
     }
 }
 
+/// A line of the plan, because a command that is killed cannot say this.
+fn interruption(service: &str) -> String {
+    format!("If this command is interrupted, {service} may stay down until you run it again.")
+}
+
 fn no_disk(service: &str) -> Problem {
     Problem::new(
         exit::NO_SUCH,

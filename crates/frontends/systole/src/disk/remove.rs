@@ -149,6 +149,7 @@ impl Plan {
             Stage::Mounted(bytes) => {
                 self.copy_back(&mut steps, edits, bytes);
                 self.take_out(&mut steps, edits, Some(here));
+                steps.note(&super::interruption(name));
             }
             Stage::Returned => self.take_out(&mut steps, edits, Some(here)),
             Stage::Removed => {}

@@ -15,7 +15,7 @@ use super::survey::{self, Units};
 use super::{Add, PerNode};
 use crate::disk::edits::Edits;
 use crate::disk::hosts::States;
-use crate::disk::{has_disk, is_replicated, local, refusal, unfinished};
+use crate::disk::{has_disk, interruption, is_replicated, local, refusal, unfinished};
 use crate::preconditions::{of_cluster, refuse};
 
 const DANGER: &str = "two hosts could write to the disk";
@@ -217,6 +217,7 @@ impl Plan {
                 if seconds < 120 { format!("{seconds} s") } else { format!("{} minutes", seconds / 60) };
             lines.push(format!("{name} is down for about {time} at 100 MiB/s, plus its own stop and start."));
         }
+        lines.push(interruption(name));
         lines.extend(
             self.left
                 .iter()
