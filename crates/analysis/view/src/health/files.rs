@@ -126,7 +126,7 @@ pub(super) fn differences(
     found.extend(gaps.map(|it| HostIssue {
         impact: Impact::Unknown,
         text: format!("the comparison with {node} is incomplete: there, {}", it.text),
-        fix: format!("see the finding of {node}"),
+        fix: format!("nothing to do here; on {node}, {}", it.fix),
         ..it.clone()
     }));
     found
@@ -135,7 +135,7 @@ pub(super) fn differences(
 /// Adds the command to the advice for each file that it copies. `node` is the active node.
 pub(super) fn advise_sync(issues: &mut [HostIssue], id: &str, node: &str) {
     for it in issues.iter_mut().filter(|it| matches!(&*it.kind, CONFIG | CERTIFICATE)) {
-        it.fix += &format!("; 'systole service sync {id}' on {node} copies its files");
+        it.fix += &format!("; 'systole service sync {id}' on {node} copies the service's files");
     }
 }
 

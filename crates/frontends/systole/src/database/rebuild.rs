@@ -49,9 +49,10 @@ impl Rebuild {
         let source = source.map_err(|text| unchanged(refusal(text)))?;
         let mut steps = Steps::new(format!("Rebuilding the copy of {id}:"));
         steps.ask_first();
-        steps.then(format!("{node}: its data is set aside, and it gets a copy from {source}"), |watch| {
-            self.set_aside(watch, &database, &source)
-        });
+        steps.then(
+            format!("{node}: its data directory is renamed, and it gets a copy from {source}"),
+            |watch| self.set_aside(watch, &database, &source),
+        );
         let is_in_service =
             now.is_online(node) && !commands::drain::mark::is_standby(&now.configuration, node);
         steps.on_failure("'systole database status' shows how it goes on.");
