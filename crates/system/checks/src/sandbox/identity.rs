@@ -7,6 +7,7 @@ use std::process::Command;
 use std::{fs, io};
 
 use platform::unit::Unit;
+use rustix::thread::{CapabilitySet, capability_is_in_bounding_set};
 
 use crate::active::Test;
 
@@ -102,8 +103,8 @@ impl Identity {
         for name in unit.list("SupplementaryGroups") {
             identity.groups.push(group_id(&name)?.to_string());
         }
-        identity.capabilities =
-            unit.list("AmbientCapabilities").iter().map(|it| it.replacen("cap_", "+", 1)).collect();
+        let ambient = unit.list("AmbientCapabilities").into_iter().filter(|it| is_obtainable(it));
+        identity.capabilities = ambient.map(|it| it.replacen("cap_", "+", 1)).collect();
         Ok(identity)
     }
 
@@ -198,6 +199,12 @@ impl Identity {
         words.extend([format!("USER={name}"), format!("LOGNAME={name}"), format!("HOME={home}")]);
         words
     }
+}
+
+/// A container may lack a capability such as `cap_ipc_lock`. systemd then starts the unit without it, and `setpriv` would fail.
+fn is_obtainable(capability: &str) -> bool {
+    let known = CapabilitySet::from_name(&capability.trim_start_matches("cap_").to_uppercase());
+    known.is_none_or(|it| capability_is_in_bounding_set(it).unwrap_or(true))
 }
 
 /// Covers a file of `/etc` with a copy that has one more line.
