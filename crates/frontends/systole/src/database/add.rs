@@ -252,7 +252,7 @@ fn warn(survey: &Survey, address: IpAddr) {
 fn set_aside(survey: &Survey, node: &str) -> String {
     match survey.hosts.get(node).and_then(|it| Some((it.instance.as_ref()?, it.has_user_data))) {
         None => String::new(),
-        Some((_, false)) => "its empty data directory is renamed, and ".to_owned(),
+        Some((_, false)) => "its empty instance is renamed, and ".to_owned(),
         Some((path, true)) => format!("{}, which has user data, is renamed, and ", path.display()),
     }
 }
