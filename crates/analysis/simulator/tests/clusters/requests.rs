@@ -1,6 +1,6 @@
 //! What clients ask for, and what they are answered.
 
-use cluster::{CibQuery, Edit, RefusalCode, Reply, Request};
+use cluster::{AttributeUpdate, CibQuery, Edit, RefusalCode, Reply, Request};
 
 use super::{active, change, configured, demo_cluster, dummies, handed_out, modify, settled, wait};
 use simulator::World;
@@ -32,6 +32,44 @@ fn cleanup_forgets_failures_and_probes_again() {
     assert!(text.contains("last-lrm-refresh"), "{text}");
     assert!(handed_out(&world, "node2", "monitor WEB node1") > probes, "{}", world.timeline_text());
     active(&world, "WEB", &["node1"]);
+}
+
+#[test]
+fn a_cleanup_clears_a_fail_count_that_has_outlasted_its_history() {
+    let cleanup = |resource: Option<&str>, operation: Option<&str>, only_failed| Request::Cleanup {
+        resource: resource.map(str::to_owned),
+        node: Some("node3".to_owned()),
+        operation: operation.map(str::to_owned),
+        interval: None,
+        only_failed,
+    };
+    for (second, is_cleared) in [
+        (cleanup(Some("WEB"), Some("start"), true), true),
+        (cleanup(Some("site"), None, true), true),
+        (cleanup(None, None, true), true),
+        (cleanup(Some("WEB"), None, false), true),
+        (cleanup(Some("WEB"), Some("stop"), true), false),
+        (cleanup(Some("VIP"), None, true), false),
+    ] {
+        let mut world = demo_cluster(50);
+        // without a probe, the history stays away
+        let no_probes = "<cluster_property_set id='cib-bootstrap-options'>\
+            <nvpair id='probes' name='enable-startup-probes' value='false'/></cluster_property_set>";
+        change(&mut world, "node1", modify(no_probes));
+        for (node, operation) in [("node3", "monitor"), ("node3", "start"), ("node2", "start")] {
+            let update = AttributeUpdate::set(node, &format!("fail-count-WEB#{operation}_0"), "1");
+            world.request("node2", Request::UpdateAttribute(update));
+        }
+        let counts = |world: &mut World, request| {
+            world.request("node2", request);
+            world.run(100);
+            settled(world, 60_000);
+            let text = world.node("node1").cib_text();
+            [2, 3].map(|id| text.matches(&format!("id=\"status-{id}-fail-count-WEB")).count())
+        };
+        assert_eq!(counts(&mut world, cleanup(Some("WEB"), Some("monitor"), true)), [1, 1]);
+        assert_eq!(counts(&mut world, second.clone()), [1, usize::from(!is_cleared)], "{second:?}");
+    }
 }
 
 #[test]

@@ -3,6 +3,7 @@
 //! [`Requests`] owns the changes that were checked here and have not been delivered yet. It takes a request, refuses it or
 //! prepares it for all members, and concludes it when it comes back. It also owns the replies that wait for other nodes.
 
+mod cleanup;
 mod guards;
 mod peers;
 mod reserved;
@@ -11,8 +12,7 @@ use cib::mask::{is_masked, stands_for};
 use serde::{Deserialize, Serialize};
 
 use crate::context::Context;
-use crate::history::Entry;
-use crate::message::{Asked, Forget};
+use crate::message::Asked;
 use crate::request::refused;
 use crate::{
     AttributeAction, AttributeUpdate, Body, Client, Feature, Refusal, RefusalCode, Reply, Request, RequestId,
@@ -124,7 +124,8 @@ fn check_limits_early(client: &Client, request: Request, cx: &Context) -> Result
 fn prepare(client: &Client, request: &Request, cx: &mut Context) {
     match request {
         Request::Cleanup { .. } if cx.store.permit(client, request).is_ok() => {
-            refresh_degraded(request, cx);
+            cleanup::clear_counts_without_history(request, cx);
+            cleanup::refresh_degraded(request, cx);
         }
         // the old value is written, and the new one waits (rule 4.27.4)
         Request::UpdateAttribute(update @ AttributeUpdate { action: AttributeAction::Set(_), .. })
@@ -134,36 +135,6 @@ fn prepare(client: &Client, request: &Request, cx: &mut Context) {
             cx.send(Body::Attributes { updates });
         }
         _ => {}
-    }
-}
-
-/// The status lists a degraded result among the failed actions, but members do not count it as a failure. So the node
-/// that is asked for a cleanup has the resources with such results refreshed.
-fn refresh_degraded(request: &Request, cx: &mut Context) {
-    let Request::Cleanup { resource, node, operation, interval, only_failed: true } = request else {
-        return;
-    };
-    let is_meant = |entry: &Entry| {
-        let is_named = |name: &str| entry.operation == name.into() && entry.interval == interval.unwrap_or(0);
-        entry.exit_code != entry.exit_code.plain() && operation.as_deref().is_none_or(is_named)
-    };
-    let wanted = resource.as_deref().map(|id| cx.replica().executor_ids(id));
-    let mut what = Vec::new();
-    for of in cx.store.shown_histories().into_iter().filter(|of| of.is_on(node.as_deref())) {
-        let is_degraded = |id: &&str| {
-            cx.history().resource(&of.node, id).is_some_and(|it| it.entries.values().any(|it| is_meant(it)))
-        };
-        what.extend(of.meant_by(wanted.as_deref(), true).into_iter().filter(is_degraded).map(|id| Forget {
-            resource: Some(id.to_owned()),
-            node: Some(of.name.to_string()),
-            operation: operation.clone(),
-            interval: *interval,
-            only_failed: false,
-            by_administrator: true,
-        }));
-    }
-    if !what.is_empty() {
-        cx.send(Body::Forget { what, at: cx.now.epoch() });
     }
 }
 

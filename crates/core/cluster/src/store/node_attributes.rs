@@ -222,6 +222,17 @@ impl Store {
         }
         names
     }
+
+    /// The resources that have a fail count on a node.
+    pub fn counted_resources(&self, node: &str) -> BTreeSet<String> {
+        const PREFIX: &str = "fail-count-";
+        let names = self.attributes.table().names(PREFIX, Some(node));
+        names
+            .iter()
+            .filter_map(|name| name.strip_prefix(PREFIX)?.split('#').next())
+            .map(str::to_owned)
+            .collect()
+    }
 }
 
 /// The id under which the status has a node; that of a remote node is its name. Older releases take an unknown node for one.
