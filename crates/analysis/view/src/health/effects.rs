@@ -48,8 +48,6 @@ pub enum OnDrain {
     ByImpact,
     /// As [`OnDrain::ByImpact`], but `--allow-differences` waives a mere difference.
     Difference,
-    /// As [`OnDrain::ByImpact`]. If the target lacks the storage, a failure on the active node counts instead.
-    AlsoOnActiveNode,
     /// It blocks on the node that is taken out or brought back, because that node may reboot.
     BeforeReboot,
     /// It never blocks, but `drain` prints it for a node that would get the service.
@@ -115,13 +113,13 @@ fn row(kind: IssueKind) -> Effects {
         | Kind::Probe
         | Kind::Program
         | Kind::Readable
+        | Kind::Test
         | Kind::User
         | Kind::Validation
         | Kind::Writable => USUAL,
         Kind::Config | Kind::Unit => Effects { drain: OnDrain::Difference, ..USUAL },
         // the service may not read that file
         Kind::ListenAddress => Effects { drain: OnDrain::Warns, ..USUAL },
-        Kind::Test => Effects { drain: OnDrain::AlsoOnActiveNode, ..USUAL },
         Kind::Carrier | Kind::Gateway => {
             Effects { notify: OnNotify::NodeFault, ..finding(55, "clients may not reach it there") }
         }

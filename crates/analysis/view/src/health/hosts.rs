@@ -280,6 +280,7 @@ impl Table {
                 if let Some((own, (name, other))) =
                     own.as_ref().ok().zip(reference).filter(|_| !serving.contains(&node))
                 {
+                    issues.iter_mut().for_each(|it| adopt_failure(it, &other.issues, name));
                     let mut named = differences::of_items(&own.items, &other.items, name, accepts);
                     // only the files of units are searched for, and copied without further settings
                     if !other.files.is_empty() {
@@ -383,6 +384,21 @@ impl Table {
             Host { name: model.nodes[*node].name.to_string(), checked: report.map(|it| it.at), issues, notes }
         });
         Table { nodes: nodes.collect(), services }
+    }
+}
+
+/// Only the node that has the storage can make a check that needs it. So a check that fails without the storage counts if it fails
+/// on the `active` node too.
+fn adopt_failure(issue: &mut HostIssue, of_active: &[HostIssue], active: &str) {
+    if issue.impact != Impact::Elsewhere {
+        return;
+    }
+    // the tests of a service read the same files, so any of them counts
+    let is_same =
+        |it: &HostIssue| it.key() == issue.key() || it.is(IssueKind::Test) && issue.is(IssueKind::Test);
+    if let Some(failed) = of_active.iter().find(|it| it.impact == Impact::Failed && is_same(it)) {
+        let text = format!("as on {active}, which has the storage, {}", failed.text);
+        *issue = HostIssue { text, ..failed.clone() };
     }
 }
 

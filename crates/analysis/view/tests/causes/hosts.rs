@@ -76,6 +76,34 @@ fn the_verdict_follows_the_impact_of_what_the_standby_reports() {
 }
 
 #[test]
+fn a_check_that_fails_without_the_storage_counts_if_it_also_fails_on_the_active_node() {
+    let check = |kind, subject, impact| HostIssue::new(kind, subject, impact, "its test fails", "fix it");
+    let test = |impact| check(IssueKind::Test, "a", impact);
+    let validation = |impact| check(IssueKind::Validation, "", impact);
+    let library = |name, impact| check(IssueKind::Library, name, impact);
+    for (of_standby, of_active, can_fail_over) in [
+        (vec![test(Impact::Elsewhere)], vec![test(Impact::Failed)], false),
+        (vec![validation(Impact::Elsewhere)], vec![validation(Impact::Failed)], false),
+        (vec![library("a", Impact::Elsewhere)], vec![library("a", Impact::Failed)], false),
+        (vec![library("a", Impact::Elsewhere)], vec![library("b", Impact::Failed)], true),
+        (vec![test(Impact::Elsewhere)], vec![check(IssueKind::Test, "b", Impact::Failed)], false),
+        (vec![test(Impact::Elsewhere)], vec![], true),
+        (vec![test(Impact::Elsewhere)], vec![issue(Impact::Failed)], true),
+        (vec![issue(Impact::Elsewhere)], vec![test(Impact::Failed)], true),
+        (vec![], vec![test(Impact::Failed)], true),
+    ] {
+        let mut case = checked(&of_standby, 1);
+        case.facts.hosts.as_mut().unwrap().hosts[0].resources[0].issues = of_active;
+        let health = case.health();
+        assert_eq!(health.can_fail_over(), Some(can_fail_over), "{}", health.verdict());
+        let cell = &health.hosts.as_ref().unwrap().services[0].nodes["node2"];
+        let blocks_drain =
+            cell.decisive().any(|it| it.text == "as on node1, which has the storage, its test fails");
+        assert_eq!(blocks_drain, !can_fail_over);
+    }
+}
+
+#[test]
 fn a_check_that_was_skipped_or_cut_short_makes_the_failover_unknown_but_blocks_no_drain() {
     // the kind, the host that reports it, and whether the service can fail over
     for (kind, host, can_fail_over) in [

@@ -182,15 +182,6 @@ fn of_targets(
             warnings.extend(
                 incomplete.map(|it| format!("{} on {node}: {}", service.resource, crate::plain(&it.text))),
             );
-            // only the node that has the storage can test the configuration on it
-            let needs_storage = |it: &HostIssue| Effects::of(it).drain == OnDrain::AlsoOnActiveNode;
-            if cell.issues.iter().any(|it| needs_storage(it) && it.impact == Impact::Elsewhere) {
-                for (active, cell) in service.before.keys().filter_map(|it| row?.nodes.get_key_value(it)) {
-                    let failed =
-                        cell.issues.iter().filter(|it| needs_storage(it) && it.impact == Impact::Failed);
-                    reasons.extend(failed.filter_map(|it| hosts.describe(&service.resource, active, it)));
-                }
-            }
         }
     }
     reasons

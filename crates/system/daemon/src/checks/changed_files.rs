@@ -24,12 +24,13 @@ impl Tests {
     }
 
     /// Only the built-in tests are known to be harmless, so an administrator's own run only on request. A test that cannot
-    /// run gives no finding here: `systole verify` reports that.
+    /// run gives no finding here: `systole verify` reports that. A failure without the service's storage is kept, because it counts
+    /// if the test also fails on the active node.
     pub async fn run(&mut self, context: &Context, checked: &Checked, call: &Call) {
         let mut call = Call { programs: BTreeSet::new(), ..call.clone() };
         call.tests.retain(|it| it.is_built_in);
         let mut issues = calls::ask_service(context, &checked.id, &call).await;
-        issues.retain(|it| it.is(IssueKind::Test) && it.impact == Impact::Failed);
+        issues.retain(|it| it.is(IssueKind::Test) && matches!(it.impact, Impact::Failed | Impact::Elsewhere));
         self.0.insert(checked.id.clone(), (checked.fingerprint.clone(), issues));
     }
 
