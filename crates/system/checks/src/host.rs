@@ -11,12 +11,14 @@ use std::path::{Path, PathBuf};
 use agents::{Agent, Class, SearchPath};
 use api::{ComparedItem, HostIssue, Impact, IssueKind, shell_word};
 use platform::users::{CLUSTER_USER, Users};
+use postgresql_types::{PROVIDER, TYPE};
 
 use crate::config::{self, Filter, MAX_BYTES};
 use crate::files::policy;
 use crate::files::record::Record;
 use crate::needs::{Need, Wanted};
 use crate::network::Network;
+use crate::own_agent::other_release;
 use crate::table::Kind;
 use crate::{Found, Input, access, drbd, units};
 
@@ -284,7 +286,11 @@ impl Host {
         };
         match agent.class {
             Class::Ocf => {
-                file(self.search.ocf_agent(agent.provider.as_deref().unwrap_or_default(), &agent.kind))
+                let provider = agent.provider.as_deref().unwrap_or_default();
+                let path = self.search.ocf_agent(provider, &agent.kind);
+                let own = path.as_deref().filter(|_| (provider, &*agent.kind) == (PROVIDER, TYPE));
+                own.and_then(|it| other_release(&need.subject, it))
+                    .map_or_else(|| file(path.clone()), Found::issue)
             }
             Class::Stonith if agent.kind == agents::watchdog::AGENT => Found::default(),
             Class::Stonith => {

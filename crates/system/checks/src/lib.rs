@@ -13,6 +13,7 @@ mod host;
 mod joining;
 mod needs;
 mod network;
+mod own_agent;
 mod owners;
 mod ports;
 pub mod sandbox;
