@@ -12,7 +12,8 @@ pub(super) const LET_IN: &str = "no standby can reset the role's password. On ea
     lines for the role systole in pg_hba.conf, and reload PostgreSQL. The agent undoes that after the promotion";
 
 impl Member {
-    fn flaws(&self) -> impl Iterator<Item = &Flaw> {
+    /// What its agent has found, unless that report is out of date.
+    pub fn flaws(&self) -> impl Iterator<Item = &Flaw> {
         self.current().into_iter().flat_map(|it| &it.flaws)
     }
 

@@ -2,9 +2,10 @@
 
 use commands::steps::{Mode, Steps};
 use commands::{Problem, Session};
+use postgresql_types::FlawKind;
 use postgresql_types::jobs::Job;
 
-use super::{find, hosts, primary};
+use super::{find, hosts, primary, state};
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -20,6 +21,9 @@ pub struct MirrorSettings {
     /// Show the plan, without changing anything
     #[arg(long)]
     dry_run: bool,
+    /// Do not ask before a standby loses its own values
+    #[arg(short, long)]
+    yes: bool,
 }
 
 impl MirrorSettings {
@@ -33,11 +37,21 @@ impl MirrorSettings {
             false => "its standbys replace their settings of ALTER SYSTEM with its own, from now on",
         };
         let mut steps = Steps::new(format!("Changing {}:", database.resource));
+        let members = state(&now, &database)?.members.iter().filter(|_| !self.off);
+        for member in members {
+            for flaw in member.flaws().filter(|it| it.kind == FlawKind::Unmirrored) {
+                steps.ask_first();
+                steps.note(&format!(
+                    "  {} gets the primary's {}. To keep a value of its postgresql.auto.conf, set it on the primary first",
+                    member.node, flaw.detail
+                ));
+            }
+        }
         steps.push(hosts::step(
             &[primary(&now, &database)?],
             text,
             Job::Mirror { database, is_on: !self.off },
         ));
-        steps.run(&mut watch, Mode { dry_run: self.dry_run, yes: true }).map(drop)
+        steps.run(&mut watch, Mode { dry_run: self.dry_run, yes: self.yes }).map(drop)
     }
 }
