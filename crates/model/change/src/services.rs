@@ -242,6 +242,20 @@ impl Services {
         self.positions.get(id).map(|at| &self.all[*at])
     }
 
+    /// The service that runs a unit or an agent of this name.
+    pub fn of_unit(&self, unit: &str) -> Option<&Service> {
+        let unit = unit.trim_end_matches(".service");
+        self.iter().find(|it| it.parts.iter().any(|part| part.agent.trim_end_matches(".service") == unit))
+    }
+
+    /// The error for a name that [`Services::find`] does not know. The name must be safe to print.
+    pub fn unknown(&self, name: &str) -> String {
+        match self.of_unit(name) {
+            Some(service) => format!("there is no service '{name}': it runs in the service {}", service.name),
+            None => format!("there is no service '{name}': 'systole service list' shows all"),
+        }
+    }
+
     /// Whether this is the ping of a service's gateway, or the clone around it.
     pub fn is_gateway(&self, id: &str) -> bool {
         self.find(id).is_some_and(|it| it.parts_of(Kind::Gateway).any(|it| it.id == id || it.top == id))

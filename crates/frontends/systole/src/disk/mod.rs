@@ -93,10 +93,7 @@ fn service_name(now: &Snapshot, name: &str) -> Result<String, Problem> {
     });
     // the hosts' checks know a service by its unit
     let services = change::services::Services::of(&now.configuration);
-    let of_unit = services
-        .iter()
-        .find(|it| it.parts.iter().any(|part| part.agent == name.trim_end_matches(".service")));
-    let name = match of_disk.or(services.find(name).or(of_unit).map(|it| it.name.clone())) {
+    let name = match of_disk.or(services.find(name).or(services.of_unit(name)).map(|it| it.name.clone())) {
         Some(name) => name,
         None => crate::service::find_service(&now.configuration, name)?.name,
     };

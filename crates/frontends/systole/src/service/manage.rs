@@ -25,18 +25,17 @@ pub struct Move {
 
 /// The service that a resource belongs to. The name of a service is the id of a resource too.
 pub fn find_service(configuration: &Configuration, name: &str) -> Result<Service, Problem> {
-    Services::of(configuration).find(name).cloned().ok_or_else(|| unknown(name))
+    Services::of(configuration).find(name).cloned().ok_or_else(|| unknown(configuration, name))
 }
 
 /// The resource with this id, if it belongs to a service.
 pub(super) fn find(configuration: &Configuration, name: &str) -> Result<xml::NodeId, Problem> {
     find_service(configuration, name)?;
-    configuration.resource(name).ok_or_else(|| unknown(name))
+    configuration.resource(name).ok_or_else(|| unknown(configuration, name))
 }
 
-fn unknown(name: &str) -> Problem {
-    let name = commands::plain(name);
-    Problem::new(exit::NO_SUCH, format!("there is no service '{name}': 'systole service list' shows all"))
+fn unknown(configuration: &Configuration, name: &str) -> Problem {
+    Problem::new(exit::NO_SUCH, Services::of(configuration).unknown(&commands::plain(name)))
 }
 
 impl Move {

@@ -50,9 +50,8 @@ pub struct Service {
 
 /// The primitives of a group or clone, or a primitive with the further units that were added with it.
 pub(super) fn resources(configuration: &Configuration, name: &str) -> Result<Vec<String>, String> {
-    let missing =
-        || format!("there is no service '{}': 'systole service list' shows all", name.escape_default());
     let services = Services::of(configuration);
+    let missing = || services.unknown(&name.escape_default().to_string());
     Ok(services.find(name).ok_or_else(missing)?.meant_by(name).into_iter().map(|it| it.id.clone()).collect())
 }
 
