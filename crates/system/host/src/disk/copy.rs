@@ -94,12 +94,12 @@ pub fn from_disk(places: &Places, service: &str, progress: Progress<'_>) -> io::
     let discard = || run(&["rm", "-rf", "--one-file-system", &target.to_string_lossy()]);
     discard()?;
     fs::DirBuilder::new().mode(0o700).create(&target)?;
-    let status_file = change::disks::status_file(service);
+    let status_files = status_files(service);
     let copied = copy(&disk.directory, &target, progress).and_then(|()| {
-        compare(&disk.directory, &target, Some(&status_file), progress)?;
+        compare(&disk.directory, &target, Some(&status_files), progress)?;
         // it stays if a file system check has put something into it
         let _ = fs::remove_dir(target.join("lost+found"));
-        crate::files::remove(&target.join(&status_file))
+        remove_matching(&target, &status_files)
     });
     if let Err(error) = copied {
         let _ = discard();
@@ -107,6 +107,16 @@ pub fn from_disk(places: &Places, service: &str, progress: Progress<'_>) -> io::
     }
     record.is_returned = true;
     store.save(&record)
+}
+
+/// A pattern for the files that the monitor of the file system keeps rewriting. The agent appends each host's name.
+fn status_files(service: &str) -> String {
+    format!("{}_*", change::disks::status_file(service))
+}
+
+fn remove_matching(directory: &Path, pattern: &str) -> io::Result<()> {
+    run(&["find", &directory.to_string_lossy(), "-maxdepth", "1", "-type", "f", "-name", pattern, "-delete"])
+        .map(drop)
 }
 
 /// Without the monitor of the file system, which has a file open for a moment.
@@ -208,6 +218,29 @@ mod tests {
     use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 
     use super::*;
+
+    #[test]
+    fn only_the_status_files_of_the_monitor_may_change_during_a_copy() {
+        let root = tempfile::tempdir().unwrap();
+        let (source, target) = (root.path().join("source"), root.path().join("target"));
+        fs::create_dir_all(source.join("sub")).unwrap();
+        let own = [".alive-shop-files_node1", ".alive-shop-files_node2.example.com"];
+        let others = ["data", ".alive-mail-files_node1", "sub/.alive-shop-files_node1"];
+        let pattern = status_files("shop");
+        for changed in own.iter().chain(&others) {
+            own.iter().chain(&others).for_each(|name| fs::write(source.join(name), "old").unwrap());
+            let _ = fs::remove_dir_all(&target);
+            copy(&source, &target, &|_, _| {}).unwrap();
+            fs::write(source.join(changed), "newer").unwrap();
+            let is_equal = compare(&source, &target, Some(&pattern), &|_, _| {}).is_ok();
+            assert_eq!(is_equal, own.contains(changed), "{changed}");
+        }
+        remove_matching(&target, &pattern).unwrap();
+        assert!(
+            own.iter().all(|it| !target.join(it).exists())
+                && others.iter().all(|it| target.join(it).exists())
+        );
+    }
 
     #[test]
     fn a_copy_keeps_links_holes_and_modes_and_each_difference_is_found() {
