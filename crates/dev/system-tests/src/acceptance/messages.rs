@@ -209,9 +209,11 @@ impl Drop for Inbox {
 }
 
 fn without_mail<'c>(calls: &'c [Call], mails: &[Value]) -> Option<&'c Call> {
+    // only a webhook's text has its links broken
+    let plain = |call: &Call| call.text.replace("[:]//", "://").replace("www[.]", "www.");
     calls
         .iter()
-        .find(|call| !mails.iter().any(|it| it["text"].as_str().is_some_and(|it| it.contains(&call.text))))
+        .find(|call| !mails.iter().any(|it| it["text"].as_str().is_some_and(|it| it.contains(&plain(call)))))
 }
 
 /// A message about an outage that names none of the row's faults as its first cause. It may leave that to a later message.

@@ -7,7 +7,7 @@ mod entries;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -30,6 +30,9 @@ const MAX_KEYS: usize = 16;
 
 const CALM: i64 = 20;
 const MAX_DELAY: i64 = 600;
+
+/// The end of an incident waits so long for the other services that the same fault has hit, so that one message tells of all.
+const JOINT_END: i64 = 120;
 
 /// A cause that returns within this time makes the next incident last longer.
 const MEMORY: i64 = 1800;
@@ -270,7 +273,16 @@ impl Tracker {
             cases.push(case);
         }
         // services with one fault share a message, even if they have settled a few seconds apart
-        let slack = if cases.iter().any(|it| it.is_due(0) || it.is_over(0)) { DELAY - 2 } else { 0 };
+        let unfinished = cases.iter().filter(|it| !it.is_over(DELAY - 2)).flat_map(Case::open_keys);
+        let unfinished = BTreeSet::from_iter(unfinished.cloned());
+        let can_end = |it: &Case<'_>, slack| {
+            it.is_over(if it.open_keys().iter().any(|key| unfinished.contains(key)) {
+                -JOINT_END
+            } else {
+                slack
+            })
+        };
+        let slack = if cases.iter().any(|it| it.is_due(0) || can_end(it, 0)) { DELAY - 2 } else { 0 };
         let mut entries = Vec::new();
         for mut case in cases {
             if case.is_due(slack) {
@@ -278,7 +290,7 @@ impl Tracker {
             }
             if case.is_due(slack) {
                 entries.push(case.announce(history));
-            } else if case.is_over(slack) {
+            } else if can_end(&case, slack) {
                 case.excuse(history);
                 entries.extend(case.close(history));
             }
@@ -478,6 +490,11 @@ impl Case<'_> {
         !repeats_down
             && (self.now - self.pending.stable_since >= delay
                 || sent == 0 && is_certain && self.now - since >= MAX_FIRST_DELAY)
+    }
+
+    /// The keys of its incident, if a message has to report the end.
+    fn open_keys(&self) -> &[String] {
+        self.record.incident.as_ref().filter(|it| it.needs_end).map_or(&[], |it| &it.keys)
     }
 
     fn is_over(&self, slack: i64) -> bool {

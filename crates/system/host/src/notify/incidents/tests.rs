@@ -236,3 +236,39 @@ fn another_node_goes_on_without_repeating_or_losing_a_message() {
     assert_eq!(events("30 down - fault, 30 down - fault takeover, 60 up n1 takeover"), "down resolved");
     assert_eq!(events("30 lone n2 fault takeover"), "moved");
 }
+
+#[test]
+fn services_that_one_fault_has_hit_are_resolved_together_unless_one_takes_much_longer() {
+    // both are down for a minute; the second one then lacks a standby for so many seconds
+    let ends = |second_fault: &str, lone: i64| {
+        let (mut tracker, mut records, mut ends) = (Tracker::default(), BTreeMap::new(), Vec::new());
+        for now in 0..900 {
+            let service = |name: &str, fault: &str, lone: i64| {
+                let condition = match now {
+                    10..70 => Condition::Down,
+                    70.. if now < 70 + lone => Condition::NoFailover,
+                    _ => Condition::Up,
+                };
+                let trouble = Trouble { key: fault.to_owned(), ..Trouble::default() };
+                Observed {
+                    name: name.to_owned(),
+                    condition,
+                    hosts: Vec::from_iter((condition != Condition::Down).then(|| "n2".to_owned())),
+                    trouble: (condition != Condition::Up).then_some(trouble),
+                    is_fault: condition != Condition::Up,
+                    ..Observed::default()
+                }
+            };
+            let services = [service("web", "n1", 0), service("db", second_fault, lone)];
+            let sent = tracker.step(&mut records, &services, &Nodes::default(), &mut None, 1000 + now);
+            let resolved =
+                Vec::from_iter(sent.iter().filter(|it| it.event == "resolved").map(|it| &*it.service));
+            ends.extend((!resolved.is_empty()).then(|| resolved.join("+")));
+        }
+        ends
+    };
+    assert_eq!(ends("n1", 0), ["web+db"]);
+    assert_eq!(ends("n1", 80), ["web+db"]);
+    assert_eq!(ends("n1", 300), ["web", "db"]);
+    assert_eq!(ends("n3", 80), ["web", "db"]);
+}
