@@ -243,7 +243,7 @@ impl Sender {
             let has_all =
                 !comparison.is_cut_short && !self.service.files.is_cut_short && self.unapproved().is_empty();
             let state = match () {
-                () if !has_all => "only some files were compared, and those are the same",
+                () if !has_all => "has the same files, apart from those that this sync has left out",
                 () if comparison.steps.is_empty() && self.only_certificates => "has the same certificates",
                 () if comparison.steps.is_empty() => "has the same files",
                 () => "has the same files apart from its own lines",

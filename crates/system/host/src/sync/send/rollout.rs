@@ -21,7 +21,8 @@ pub(super) struct Rollout<'a> {
     /// The nodes whose service may have read the new files.
     reloaded: Vec<String>,
     worst: Reloaded,
-    has_failed_check: bool,
+    /// The node on which the service has failed its check with the new files.
+    failed_check_on: Option<String>,
 }
 
 impl<'a> Rollout<'a> {
@@ -42,7 +43,7 @@ impl<'a> Rollout<'a> {
             changed,
             reloaded,
             worst: Reloaded::Nothing,
-            has_failed_check: false,
+            failed_check_on: None,
         }
     }
 
@@ -155,7 +156,7 @@ impl<'a> Rollout<'a> {
         for (unit, check) in self.sender.service.checks.clone().iter().filter(|_| has_read_files) {
             let outcome = self.sender.run_check(node, unit, check, self.voice);
             self.check_interrupt()?;
-            self.has_failed_check = outcome.is_err();
+            self.failed_check_on = outcome.is_err().then(|| node.to_owned());
             self.voice.say(&format!("{node}: {}", outcome.map_err(|it| format!("on {node}, {it}"))?));
         }
         Ok(())
@@ -179,7 +180,11 @@ impl<'a> Rollout<'a> {
                     let _ = self.sender.await_idle(Some(before), self.voice);
                 }
                 let job = Job::Reload { subject: self.sender.subject.clone(), tests_first: false };
-                let failure = self.ask(node, job).failure.map(|it| self.sender.local.masked(&it));
+                let Report { failure, reloaded, .. } = self.ask(node, job);
+                // the cluster has noticed the bad edit, and is restarting the service; its result is reported below
+                let is_recovering = reloaded == Some(Reloaded::Ended)
+                    && self.sender.fail_counts().is_ok_and(|now| now != *before);
+                let failure = failure.filter(|_| !is_recovering).map(|it| self.sender.local.masked(&it));
                 lines.extend(failure.map(|it| format!("With its old files on {node}, {it}.")));
             }
         }
@@ -194,7 +199,7 @@ impl<'a> Rollout<'a> {
         lines.push("This host keeps your edit.".to_owned());
         lines.extend(self.surplus());
         lines.extend(self.way_back());
-        if self.worst == Reloaded::Ended || self.has_failed_check {
+        if self.worst == Reloaded::Ended || self.failed_check_on.is_some() {
             lines.push(
                 "If the files are right, and a reload is not enough, use --no-reload and restart the service."
                     .to_owned(),
@@ -203,7 +208,18 @@ impl<'a> Rollout<'a> {
         if !self.reloaded.is_empty() {
             lines.extend(self.sender.recover(before, &restored, self.worst == Reloaded::Ended, self.voice));
         }
+        lines.extend(self.outage());
         lines
+    }
+
+    /// For a sender whose own service has failed its check, and still runs with the edit.
+    fn outage(&mut self) -> Option<String> {
+        let own = self.sender.local.status.node.clone();
+        let name = self.sender.subject.clone().filter(|_| self.failed_check_on.as_ref() == Some(&own))?;
+        let service = self.sender.local.service_without_files(&self.sender.subject).ok()?;
+        service.runs_on.contains(&own).then(|| {
+            format!("Clients of {name} are affected until you undo the edit, or the cluster moves it. That can take over a minute.")
+        })
     }
 
     /// A file that was deleted here can be why the new files fail elsewhere, as a second default site does.
