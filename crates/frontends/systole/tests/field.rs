@@ -75,6 +75,22 @@ fn each_case_has_its_answer() {
     }
 }
 
+#[test]
+fn the_manual_shows_the_incident_that_the_program_prints() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::copy(Path::new(FILES).join("link-monitor.log"), folder.path().join("messages")).unwrap();
+    let mut program = Command::new(env!("CARGO_BIN_EXE_systole"));
+    program.args(["incidents", "messages"]).current_dir(folder.path()).env("TZ", "UTC");
+    let answer = String::from_utf8(program.output().unwrap().stdout).unwrap();
+    let incident = answer.split_once("\n\n").unwrap().0;
+    assert!(incident.contains("Downtime"), "{answer}");
+    for page in ["README.md", "docs/operate/incidents.md"] {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..").join(page);
+        let text = std::fs::read_to_string(path).unwrap();
+        assert!(text.contains(&format!("\n{incident}\n```")), "{page} has to show:\n{incident}");
+    }
+}
+
 /// Runs commands on an empty CIB, and checks all that the last one prints. All others must succeed.
 #[track_caller]
 fn session(commands: &[&str], code: i32, parts: &[&str]) {
