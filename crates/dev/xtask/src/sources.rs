@@ -113,7 +113,7 @@ fn without_version(text: &str) -> String {
 /// False for the scripts and data of other system tests, and for pages that this one does not type.
 fn is_used(root: &Path, test: &str, file: &str) -> bool {
     /// Paths in `system-tests` that only some tests use, and a part of the names of those.
-    const PRIVATE: [(&str, &str); 7] = [
+    const PRIVATE: [(&str, &str); 8] = [
         ("acceptance/", "acceptance::"),
         ("src/acceptance/", "acceptance::"),
         ("twin/", TWIN),
@@ -121,6 +121,7 @@ fn is_used(root: &Path, test: &str, file: &str) -> bool {
         (RANDOM_FAULTS, "random::"),
         ("machines/outage/", "-outage"),
         ("machines/upgrade/", "machines::upgrade"),
+        ("vms/storage/", "vms::"),
     ];
     let inside = file.strip_prefix("crates/dev/system-tests/").unwrap_or_default();
     if PRIVATE.iter().any(|(path, users)| inside.starts_with(path) && !test.contains(users)) {
@@ -213,6 +214,8 @@ mod tests {
             ("lab::losses", "crates/dev/system-tests/random/known-faults.list", false),
             ("random::short", "crates/dev/system-tests/random/known-faults.list", true),
             ("machines::upgrade-rolling", "crates/dev/system-tests/machines/upgrade/node.part", true),
+            ("vms::disk-shared", "crates/dev/system-tests/vms/storage/disk-hosts.part", true),
+            ("disks::shared", "crates/dev/system-tests/vms/storage/disk-hosts.part", false),
             ("twin::", "crates/dev/system-tests/twin/life.txt", true),
             ("random::seed1-3x100", "crates/analysis/grader/src/lib.rs", false),
             ("random::seed1-3x100", "docs/guides/postgresql.md", true),
