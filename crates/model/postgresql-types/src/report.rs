@@ -127,7 +127,7 @@ impl Problem {
     /// What an administrator can do about it on this node.
     pub fn remedy(self, node: &str) -> String {
         let rebuild =
-            format!("'systole database rebuild {node}' sets its data aside, and copies the primary's");
+            format!("'systole database rebuild {node}' renames its data directory, and copies the primary's");
         match self {
             Problem::NoMajority => format!(
                 "bring the missing members back. If they are gone for good: systole database remove --keep {node} --accept-loss"

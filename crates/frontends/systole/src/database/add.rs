@@ -31,7 +31,7 @@ pub struct Add {
     /// Two to five nodes for the copies, with this one. Default: all
     #[arg(long, value_name = "NODE,...", value_delimiter = ',', num_args = 1..)]
     nodes: Vec<String>,
-    /// Set this node's existing data aside, although it has tables or databases
+    /// Rename this node's data directory and replace it, although it has tables or databases
     #[arg(long, value_name = "NODE,...", value_delimiter = ',')]
     replace: Vec<String>,
     /// The server's port, if several run on this host

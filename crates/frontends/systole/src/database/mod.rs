@@ -32,7 +32,7 @@ pub enum Command {
     /// Show each copy's role and lag, and whether a failover is possible
     #[command(after_help = "Examples:\n  systole database status\n  systole database status --json")]
     Status(Format),
-    /// Set a standby's data aside, and copy the primary's
+    /// Rename a standby's data directory, and copy the primary's
     Rebuild(rebuild::Rebuild),
     /// Give the agent's role a new password on all members
     RotatePassword(password::RotatePassword),

@@ -59,7 +59,7 @@ impl Survey {
                 checked.instance.as_ref().filter(|_| checked.has_user_data && !replaced.contains(node));
             let data = place.map(|it| {
                 format!(
-                    "{} has user data. To set that aside and copy this host's instead, add --replace {node}",
+                    "{} has user data. To rename it and copy this host's data instead, add --replace {node}",
                     it.display()
                 )
             });

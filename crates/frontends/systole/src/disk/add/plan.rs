@@ -278,7 +278,9 @@ fn expected_kind(options: &Add) -> Result<Option<Kind>, Problem> {
         (true, _) => Ok(Some(Kind::Shared)),
         (_, true) => Ok(Some(Kind::Replicated)),
         _ if options.dry_run || options.mode().asks() => Ok(None),
-        _ => usage("without a question, say which kind of disk you expect: add --shared or --replicated"),
+        _ => usage(
+            "add --shared or --replicated: in a script or with --yes, nobody confirms which kind of disk was found",
+        ),
     }
 }
 
