@@ -36,6 +36,7 @@ ln -sf /usr/bin/systole /usr/sbin/dlm_stonith
 [ "$1" = 0 ] || exit 0
 [ ! -d /run/systemd/system ] || systemctl stop %{unit} systole-host.service systole-console.service || :
 systemctl disable --quiet systole-host.service systole-console.service || :
+/usr/share/systole/name-sockets
 # if systole-remote replaces this package, it has just loaded the same module
 [ -e /run/systole-remote.new ] || /usr/share/systole/selinux-labels remove
 find /usr/share/pacemaker -lname '/usr/share/systole/*' -delete

@@ -42,7 +42,10 @@ grep -q 'Nothing to do' log
 echo "  ok: reinstallation, Systole's pcs, and a request for the old names"
 
 echo '[main]' >dnf.conf
+mkdir -p "$root/var/lib/pacemaker/cib"
+printf '<primitive id="%s" class="systemd" type="%s"/>\n' db-socket db.socket web web >"$root/var/lib/pacemaker/cib/cib.xml"
 documented 'back to Pacemaker'
+test "$(grep -o 'pcs resource delete .*' log)" = 'pcs resource delete db-socket'
 installed pacemaker pacemaker-cli pcs sbd
 grep -qx PCMK_debug=yes "$root/etc/sysconfig/pacemaker"
 grep -q original "$root/usr/share/pacemaker/api/api-result.rng"

@@ -219,6 +219,7 @@ impl Tree {
         let sbd = self.read("packaging/sbd-remote.conf")?;
         self.write("lib/systemd/system/sbd_remote.service.d/systole.conf", &sbd, 0o644)?;
         self.write("usr/share/systole/replace-daemon", &self.read("packaging/replace-daemon")?, 0o755)?;
+        self.write("usr/share/systole/name-sockets", &self.read("packaging/name-sockets")?, 0o755)?;
         self.write("usr/share/systole/roll/update", &self.read("packaging/roll-update")?, 0o755)?;
         self.host_service()
     }
