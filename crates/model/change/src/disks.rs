@@ -63,7 +63,7 @@ pub fn storage_name(service: &str) -> String {
     format!("{}_disk", service.replace('.', "_"))
 }
 
-/// The name of the file that the monitor writes.
+/// How the name of the file that the monitor writes begins. The agent appends `_` and the host's name.
 pub fn status_file(service: &str) -> String {
     format!("{STATUS_PREFIX}{}", Ids::of(service).files)
 }
