@@ -10,6 +10,8 @@ start_node() {
     systemctl start corosync pacemaker
 }
 
+await_manager() { timeout 60 sh -c 'until systemctl is-active --quiet pacemaker; do sleep 0.2; done'; }
+
 # The standbys that stream from the primary, and could take over.
 streaming() {
     local node wanted='streaming votes'

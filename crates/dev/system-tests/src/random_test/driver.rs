@@ -369,8 +369,12 @@ impl<'a> Driver<'a> {
             let soon = self.timers.extract_if(.., |it| is_boot(&it.2) && it.0 <= now() + 2000);
             let boots = Vec::from_iter(due.into_iter().filter(|it| is_boot(&it.2)).chain(soon));
             self.boot(&Vec::from_iter(boots.iter().map(|it| it.1.clone())))?;
-            for (_, node, _) in boots.iter().filter(|it| it.2 == Timer::Boot { starts_cluster: true }) {
-                self.start(node)?;
+            for (_, node, timer) in &boots {
+                match timer {
+                    Timer::Boot { starts_cluster: true } => self.start(node)?,
+                    // the node counts as stopped until the roll has started it
+                    _ => self.launch(node, "await_manager", Kind::ends_manager)?,
+                }
             }
         }
         Ok(())

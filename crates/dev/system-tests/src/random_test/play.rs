@@ -114,7 +114,7 @@ impl Player<'_> {
         step.events.iter().try_for_each(|event| self.event(event, &mut played))?;
         let has_roll = step.events.iter().any(|it| matches!(it, Event::Roll { .. }));
         if has_roll {
-            self.driver.wait(ROLL_PATIENCE, |it| !it.has_commands())?;
+            self.await_roll()?;
             self.take_roll(&mut played);
         }
         self.look(&mut played, false)?;
@@ -203,6 +203,16 @@ impl Player<'_> {
         }
         self.since_look.push(false);
         Ok(())
+    }
+
+    /// The command ends when its own host reboots, but the roll goes on.
+    fn await_roll(&mut self) -> io::Result<()> {
+        self.driver.wait(ROLL_PATIENCE, |it| !it.has_commands())?;
+        let first = self.driver.contact("").unwrap_or_default();
+        if let Some(other) = self.driver.contact(&first) {
+            self.driver.launch(&other, "systole roll --watch", |_| false)?;
+        }
+        self.driver.wait(ROLL_PATIENCE, |it| !it.has_commands()).map(drop)
     }
 
     /// Only the report of a roll that is complete claims to have all of its time.
