@@ -49,8 +49,8 @@ fn drill(table: &Table) -> Option<String> {
     let caution =
         if has_data { "Share the local data first, or clients get the other node's data.\n" } else { "" };
     Some(format!(
-        "\nUntried: the service has not run on that node with its present files, and only a start proves that it can. Each of these interrupts it briefly:\n  \
-         systole service test {id}    # try each standby, and move back\n  systole roll    # a failover drill\n  systole service move {id} {}    # try one node\n{caution}",
+        "\nUntried: the service has not run on that node with its present files, and only a start proves that it can. Both of these interrupt it briefly:\n  \
+         systole roll    # a failover drill\n  systole service move {id} {}    # try one node\n{caution}",
         api::shell_word(&plain(node))
     ))
 }
