@@ -10,6 +10,9 @@ use test_support::report::Report;
 /// Where the pages' sources are.
 pub const SOURCES: &str = "crates/frontends/console/ui";
 
+/// The oldest supported release of Node.js, as in `package.json`.
+const NODE: u32 = 26;
+
 /// The script with all journeys.
 const JOURNEYS: &str = "tests/journeys.mjs";
 
@@ -26,16 +29,21 @@ pub fn build(root: &Path) -> Result<(), String> {
     npm(root, &["run", "build"])
 }
 
-/// Installs the browser. The error says why the console cannot be tested here.
-pub fn ready() -> Result<(), String> {
-    // Debian 12's Node.js 18 is enough for the step `lint`, but not for Vite
+/// Fails unless Node.js is recent enough. Debian's package is not, so it is never installed.
+pub fn require_node() -> Result<(), String> {
     let is_recent = Command::new("node")
-        .args(["-p", "parseInt(process.versions.node) >= 20"])
+        .args(["-p", &format!("parseInt(process.versions.node) >= {NODE}")])
         .output()
         .is_ok_and(|output| String::from_utf8_lossy(&output.stdout).contains("true"));
-    if !is_recent || !is_there("npm") {
-        return Err("needs Node.js 20 or newer, with npm".to_owned());
+    match is_recent && is_there("npm") {
+        true => Ok(()),
+        false => Err(format!("needs Node.js {NODE} or newer, with npm (https://nodejs.org)")),
     }
+}
+
+/// Installs the browser. The error says why the console cannot be tested here.
+pub fn ready() -> Result<(), String> {
+    require_node()?;
     if !test_support::is_root() {
         succeed(Command::new("unshare").args(["--map-root-user", "--mount", "--net", "true"]))
             .map_err(|_| "needs root or user namespaces")?;
@@ -128,6 +136,7 @@ fn install_browser() -> Result<(), String> {
 
 /// Runs `npm ci`, unless it has already run for these packages and this Node.js.
 pub fn install_packages(root: &Path) -> Result<(), String> {
+    require_node()?;
     let folder = root.join(SOURCES);
     let mut wanted =
         Command::new("node").arg("--version").output().map_err(|error| format!("node: {error}"))?.stdout;

@@ -1,2 +1,2 @@
-// No imports: svelte-check reads this file on Node.js 18, where Vite does not load. Svelte compiles TypeScript by itself.
+// Svelte compiles TypeScript by itself, so it needs no preprocessor.
 export default {};

@@ -14,7 +14,7 @@ use crate::console;
 use files::Language;
 
 /// The pinned versions. Debian 12 has no package of ruff.
-const RUFF: &str = "0.17.8";
+const RUFF: &str = "0.17.9";
 const MYPY: &str = "2.5.0";
 
 pub fn check(root: &Path, report: &mut Report) {
@@ -47,8 +47,8 @@ impl Lint<'_> {
     }
 
     fn web(&mut self, files: &[&Path]) {
-        if !self.provide("svelte-check and eslint", "npm", &["npm", "--version"]) {
-            return;
+        if let Err(why) = console::require_node() {
+            return self.report.skip("svelte-check and eslint", why);
         }
         if let Err(why) = console::install_packages(self.root) {
             return self.report.fail(format!("svelte-check and eslint: {why}"), 1);
