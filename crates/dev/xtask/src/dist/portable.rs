@@ -1,9 +1,9 @@
-//! Builds for glibc 2.28 with a toolchain from conda-forge, and tests them.
+//! Builds for glibc 2.28 with the user's Rust and a C toolchain from conda-forge, and tests them.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use test_support::program::{in_workspace, succeed};
+use test_support::program::{cargo, in_workspace, succeed};
 
 use super::binary::Arch;
 use super::{is_installed, run_program};
@@ -11,10 +11,7 @@ use super::{is_installed, run_program};
 /// That of RHEL 8.
 const GLIBC: &str = "2.28";
 
-/// A standard library fits only its own compiler, so the user's compiler cannot be used.
-const RUST: &str = "1.94.0";
-
-/// Compilers and a sysroot for one architecture.
+/// A C compiler and a sysroot for one architecture.
 pub struct Toolchain {
     root: PathBuf,
     prefix: PathBuf,
@@ -26,6 +23,9 @@ pub fn ready(arch: Arch) -> Result<(), String> {
     if !is_installed("micromamba") {
         return Err("a portable build needs micromamba (https://mamba.readthedocs.io)".to_owned());
     }
+    if !has_standard_library(arch) {
+        return Err(format!("a build for {} needs 'rustup target add {}'", arch.name, arch.triple()));
+    }
     match arch.emulator().filter(|it| !is_installed(it)) {
         Some(emulator) => {
             Err(format!("a build for {} needs {emulator}, from the package qemu-user", arch.name))
@@ -34,18 +34,21 @@ pub fn ready(arch: Arch) -> Result<(), String> {
     }
 }
 
+fn has_standard_library(arch: Arch) -> bool {
+    run_program("rustc", &["--print=target-libdir", "--target", &arch.triple()])
+        .is_ok_and(|folder| Path::new(folder.trim()).is_dir())
+}
+
 impl Toolchain {
     /// Downloads it into `target/portable` the first time.
     pub fn install(root: &Path, arch: Arch) -> Result<Toolchain, String> {
         ready(arch)?;
         let packages = [
             "patchelf".to_owned(),
-            format!("rust={RUST}"),
-            format!("rust-std-{}={RUST}", arch.triple()),
             format!("gcc_impl_{}", arch.conda),
             format!("sysroot_{}={GLIBC}", arch.conda),
         ];
-        let prefix = crate::tools::conda(root, &format!("portable/{}-{GLIBC}-{RUST}", arch.name), &packages)?;
+        let prefix = crate::tools::conda(root, &format!("portable/{}-{GLIBC}", arch.name), &packages)?;
         Ok(Toolchain { root: root.to_owned(), prefix, arch })
     }
 
@@ -86,13 +89,13 @@ impl Toolchain {
         let triple = self.arch.triple();
         let [gcc, ar] =
             ["gcc", "ar"].map(|it| self.tool(&format!("{}-conda-linux-gnu-{it}", self.arch.name)));
-        let mut cargo = in_workspace(&self.root, self.tool("cargo"));
-        cargo.args(arguments).args(["--locked", "--target", &triple]);
+        let mut cargo = cargo(&self.root, arguments);
+        cargo.args(["--locked", "--target", &triple]);
         cargo.arg(format!("--config=target.{triple}.linker={gcc:?}"));
         cargo.args(
             self.arch.emulator().map(|_| format!("--config=target.{triple}.runner={:?}", self.runner())),
         );
-        cargo.env("RUSTC", self.tool("rustc")).env("CARGO_TARGET_DIR", self.output());
+        cargo.env("CARGO_TARGET_DIR", self.output());
         cargo.env(format!("CC_{triple}"), gcc).env(format!("AR_{triple}"), ar);
         cargo
     }
