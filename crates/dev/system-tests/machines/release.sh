@@ -15,6 +15,8 @@ if [ ! -d "$cache" ]; then
     (
         cd "$work"
         export CARGO_TARGET_DIR=$work/target CARGO_PROFILE_DEV_DEBUG=false CARGO_INCREMENTAL=0
+        # a newer compiler has lints that the release denies
+        export RUSTFLAGS=--cap-lints=allow
         crates=(-p systole -p xtask)
         if grep -qx 'name = "postgresql-agent"' Cargo.lock; then crates+=(-p postgresql-agent); fi
         cargo build --locked "${crates[@]}"
