@@ -14,7 +14,7 @@ jobs:
     timeout-minutes: 90
     # The tests need Debian and root. They create namespaces, mounts and cgroups, and Corosync needs shared memory.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init --shm-size=1g
     steps:
       - uses: actions/checkout@v4
@@ -23,7 +23,7 @@ jobs:
       # Debian 12's Node.js is too old to build the console.
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - run: rustup component add clippy rustfmt
       # The checkout belongs to another user than the container's.
       - run: git config --global --add safe.directory "$PWD"

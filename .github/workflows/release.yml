@@ -19,7 +19,7 @@ jobs:
         arch: [x86_64, aarch64]
     runs-on: ubuntu-latest
     timeout-minutes: 120
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v4
         with:
@@ -31,6 +31,7 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: apt-get update && apt-get install -y --no-install-recommends rpm qemu-user
+      - run: rustup target add ${{ matrix.arch }}-unknown-linux-gnu
       - run: cargo xtask dist --portable ${{ matrix.arch }}
       - uses: actions/upload-artifact@v4
         with:

@@ -24,7 +24,7 @@ jobs:
     timeout-minutes: 360
     # as in ci.yml
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init --shm-size=1g
     env:
       PART: ${{ inputs.part || (github.event.schedule == '17 1 * * 0' && 'all') || 'new-seeds' }}
@@ -42,7 +42,7 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

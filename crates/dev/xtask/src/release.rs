@@ -135,6 +135,11 @@ fn previous_commands(root: &Path) -> Result<(), String> {
 
 fn oldest_rust(root: &Path, report: &mut Report) {
     const OLDEST: &str = env!("CARGO_PKG_RUST_VERSION");
+    let compiler = output(in_workspace(root, "rustc").arg("--version"));
+    if compiler.is_ok_and(|it| it.starts_with(&format!("rustc {OLDEST}."))) {
+        let checked = succeed(&mut cargo(root, &["check", "--locked", "--package=systole"]));
+        return report.record(&format!("Rust {OLDEST}"), checked);
+    }
     if !tools::is_installed("micromamba") {
         return report.skip("the oldest Rust", "needs micromamba (https://mamba.readthedocs.io)");
     }

@@ -28,14 +28,14 @@ pub fn universal_time(seconds: i64) -> String {
 /// Epoch seconds as the C locale writes local time (rule 5b.14.3).
 pub fn ctime(seconds: i64) -> String {
     jiff::Timestamp::from_second(seconds)
-        .map(|at| at.to_zoned(zone::local()).strftime("%a %b %e %H:%M:%S %Y").to_string())
+        .map(|at| at.to_zoned_datetime(zone::local()).strftime("%a %b %e %H:%M:%S %Y").to_string())
         .unwrap_or_default()
 }
 
 /// `YYYY-MM-DD HH:MM:SS.uuuuuuZ`, or with a numeric offset.
 pub fn precise(milliseconds: i64) -> String {
     let Ok(at) = jiff::Timestamp::from_millisecond(milliseconds) else { return String::new() };
-    let at = at.to_zoned(zone::local());
+    let at = at.to_zoned_datetime(zone::local());
     let zone = if at.offset().seconds() == 0 { "Z".to_owned() } else { at.strftime(" %:z").to_string() };
     format!("{}{zone}", at.strftime("%Y-%m-%d %H:%M:%S.%6f"))
 }
@@ -45,7 +45,7 @@ pub fn short(seconds: i64) -> String {
     let Ok(at) = jiff::Timestamp::from_second(seconds) else { return String::new() };
     let is_recent = (jiff::Timestamp::now().as_second() - seconds).abs() < 6 * 24 * 3600;
     let format = if is_recent { "%a %H:%M" } else { "%Y-%m-%d %H:%M" };
-    at.to_zoned(zone::local()).strftime(format).to_string()
+    at.to_zoned_datetime(zone::local()).strftime(format).to_string()
 }
 
 /// The local time of an event, to the millisecond.
@@ -53,14 +53,14 @@ pub fn time_of_day(time_ms: u64) -> String {
     i64::try_from(time_ms)
         .ok()
         .and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok())
-        .map(|at| at.to_zoned(zone::local()).strftime("%H:%M:%S%.3f").to_string())
+        .map(|at| at.to_zoned_datetime(zone::local()).strftime("%H:%M:%S%.3f").to_string())
         .unwrap_or_default()
 }
 
 /// Reads the argument of an option such as `--since`, as milliseconds since the epoch.
 pub fn moment(text: &str) -> Result<i64, String> {
-    let now = jiff::Zoned::now();
-    let local = |time: jiff::civil::DateTime| time.to_zoned(now.time_zone().clone()).ok();
+    let now = jiff::ZonedDateTime::now();
+    let local = |time: jiff::civil::DateTime| time.to_zoned_datetime(now.time_zone().clone()).ok();
     let last = |time| {
         let today = local(now.date().to_datetime(time))?;
         if today > now { today.yesterday().ok() } else { Some(today) }
@@ -77,7 +77,7 @@ pub fn moment(text: &str) -> Result<i64, String> {
 /// The local date of an event.
 pub fn day(time_ms: u64) -> String {
     let at = i64::try_from(time_ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
-    at.map(|at| at.to_zoned(zone::local()).date().to_string()).unwrap_or_default()
+    at.map(|at| at.to_zoned_datetime(zone::local()).date().to_string()).unwrap_or_default()
 }
 
 /// As [`ctime`], in the zone that is `offset` seconds east of UTC.

@@ -216,7 +216,7 @@ fn is_one_word(text: &str) -> bool {
     while let Some(character) = characters.next() {
         match (quote, character) {
             (Some('"'), '\\') => _ = characters.next(),
-            (Some(open), _) => quote = Some(open).filter(|_| character != open),
+            (Some(open), _) => quote = (character != open).then_some(open),
             (None, blank) if blank.is_whitespace() => is_inside = false,
             (None, _) => {
                 words += usize::from(!is_inside);

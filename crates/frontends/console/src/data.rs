@@ -332,7 +332,7 @@ async fn changes(Extension(account): Visitor) -> Response {
     let lines = paced.map_while(|change| {
         change.map_or(Some("\n".to_owned()), |results| Some(format!("{}\n", json!(results?))))
     });
-    axum::body::Body::from_stream(lines.map(Ok::<_, std::convert::Infallible>)).into_response()
+    axum::body::Body::from_stream(lines.map(Ok::<_, !>)).into_response()
 }
 
 async fn preview(

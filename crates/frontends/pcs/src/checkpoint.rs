@@ -76,7 +76,7 @@ pub(crate) fn list() -> Result<ExitCode> {
     for number in numbers {
         let time = std::fs::metadata(file(&number.to_string())).and_then(|data| data.modified());
         let date = time.ok().and_then(|time| jiff::Timestamp::try_from(time).ok());
-        let date = date.map(|date| date.to_zoned(platform::zone::local()));
+        let date = date.map(|date| date.to_zoned_datetime(platform::zone::local()));
         let date = date.map(|date| date.strftime("%Y-%m-%d %H:%M:%S").to_string());
         println!("checkpoint {number}: date {}", date.unwrap_or_else(|| "unknown".to_owned()));
     }

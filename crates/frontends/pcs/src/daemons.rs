@@ -15,7 +15,7 @@ pub fn print_hosts(session: &Session) {
         && let Ok(fleet) = Fleet::open(&Places::system())
     {
         println!("\nPCSD Status:");
-        crate::hosts::auth::print_states(&fleet, &nodes);
+        _ = crate::hosts::auth::print_states(&fleet, &nodes);
     }
 }
 

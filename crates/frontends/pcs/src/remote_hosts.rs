@@ -59,7 +59,7 @@ impl Context<'_> {
                 command.look(&Fleet::open(command.places)?, &known, Vec::new(), false)
             })?;
         }
-        self.change(edit)?;
+        _ = self.change(edit)?;
         eprintln!("Waiting for the cluster to stop the node's resources...");
         live::wait_until_settled(&mut session, self.options.wait.flatten())?;
         for node in removed {

@@ -79,7 +79,7 @@ fn write(arguments: &Save) -> Result<(), String> {
     let cib = Session::open(None).and_then(|mut session| session.cib_text());
     let cib = cib.or_else(|_| Session::open(places.cib().join("cib.xml").to_str())?.cib_text());
     let cib = cib.map_err(|problem| problem.message)?;
-    let day = jiff::Zoned::now().strftime("%Y-%m-%d").to_string();
+    let day = jiff::ZonedDateTime::now().strftime("%Y-%m-%d").to_string();
     let file = arguments.file.clone().unwrap_or_else(|| format!("{cluster}-{day}.backup").into());
     let secrets = host::secrets::read(&places).map_err(|error| error.to_string())?;
     let backup = Backup { format: FORMAT, cluster, corosync_conf, keys: files, cib, secrets };

@@ -172,7 +172,7 @@ fn join(invitation: &str, how: &How, skip_offline: bool, yes: bool) -> cluster::
 /// Every user can read the words of a running command. So this one goes on as another, which reads the invitation from
 /// a pipe. Comes back only if that fails.
 fn pass_on(invitation: &str) -> Failure {
-    let go_on = || -> std::io::Result<std::convert::Infallible> {
+    let go_on = || -> std::io::Result<!> {
         let (reader, mut writer) = std::io::pipe()?;
         writer.write_all(invitation.as_bytes())?;
         drop(writer);

@@ -82,8 +82,10 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
             } else {
                 String::new()
             };
-            let (zone, plural) =
-                (jiff::Zoned::now().strftime("%Z").to_string(), if all.len() == 1 { "" } else { "s" });
+            let (zone, plural) = (
+                jiff::ZonedDateTime::now().strftime("%Z").to_string(),
+                if all.len() == 1 { "" } else { "s" },
+            );
             println!(
                 "{} incident{plural}. The record is from {} to {} {zone}.{others}",
                 all.len(),

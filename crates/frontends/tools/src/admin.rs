@@ -131,7 +131,7 @@ fn daemon(status: &Status, out: &mut Output) -> Result<u8, Problem> {
         "leaving" => "shutting_down",
         _ => "running",
     };
-    let now = jiff::Zoned::now().strftime("%Y-%m-%d %H:%M:%S %:z").to_string();
+    let now = jiff::ZonedDateTime::now().strftime("%Y-%m-%d %H:%M:%S %:z").to_string();
     out.line(if out.quiet {
         state.to_owned()
     } else {

@@ -17,7 +17,7 @@ pub fn now_ms() -> u64 {
 pub fn local() -> TimeZone {
     static ZONE: Mutex<Followed> = Mutex::new(Followed { read: None });
     let file = Path::new("/etc/localtime");
-    let file = Some(file).filter(|_| std::env::var_os("TZ").is_none());
+    let file = std::env::var_os("TZ").is_none().then_some(file);
     ZONE.lock().unwrap_or_else(PoisonError::into_inner).now(file)
 }
 

@@ -169,7 +169,7 @@ impl Instance {
     pub fn log(&self, text: impl std::fmt::Display) {
         let line = format!(
             "{} systole-postgresql: {text}\n",
-            jiff::Zoned::now().strftime("%Y-%m-%d %H:%M:%S%.3f %Z")
+            jiff::ZonedDateTime::now().strftime("%Y-%m-%d %H:%M:%S%.3f %Z")
         );
         let _ = self.log_file().and_then(|(mut file, _)| file.write_all(line.as_bytes()));
     }

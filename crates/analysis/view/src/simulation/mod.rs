@@ -190,11 +190,11 @@ impl Run<'_> {
         let (cib, _) = Cib::from_document(&document);
         self.outcome.warnings = vain(&document, &cib);
         // of no use beside the plan unless it is carried out, and large
-        let document = Some(document).filter(|_| self.options.executes());
+        let document = self.options.executes().then_some(document);
         let (graph, names) = self.plan(cib);
         if let Some(mut document) = document {
             self.execute(&mut document, graph, &names);
-            self.outcome.output = Some(document).filter(|_| keep.output);
+            self.outcome.output = keep.output.then_some(document);
         }
         Ok(())
     }

@@ -174,7 +174,7 @@ impl Owned {
             }
             if operation.time_limit().is_some_and(|limit| limit <= now) {
                 let failure = (ExecutionStatus::TimedOut, "it took too long".to_owned());
-                let failure = Some(failure).filter(|_| !operation.only_optional_left());
+                let failure = (!operation.only_optional_left()).then_some(failure);
                 steps.extend(self.end(&id, failure, scene));
                 continue;
             }

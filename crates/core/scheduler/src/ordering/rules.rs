@@ -3,7 +3,6 @@
 use crate::model::book::{self, Actions, relate_because, side_resource};
 use crate::model::{ActionId, Difference, Model, OrderingRule, Properties, ResourceId, Side, Task};
 use cib::value::Role;
-use smallvec::smallvec;
 
 /// Makes the relations of all rules, in creation order. Placeholders made on the way do not add rules.
 pub(super) fn relate_all(model: &mut Model<'_>) {
@@ -36,7 +35,7 @@ fn firsts(model: &mut Model<'_>, rule: &OrderingRule) -> Actions {
     if same || is_done_already(model, *resource, task) {
         return Actions::new();
     }
-    smallvec![book::request(model, *resource, task.clone(), *interval, None, true)]
+    Actions::from([book::request(model, *resource, task.clone(), *interval, None, true)])
 }
 
 fn is_done_already(model: &Model<'_>, resource: ResourceId, task: &Task) -> bool {
@@ -71,7 +70,7 @@ fn properties_from(model: &Model<'_>, rule: &OrderingRule, first: ActionId) -> P
 /// The actions that a side stands for, oldest first.
 pub(super) fn actions_of(model: &Model<'_>, side: &Side) -> Actions {
     match side {
-        Side::Action(action) => smallvec![*action],
+        Side::Action(action) => Actions::from([*action]),
         Side::Key { resource, task, interval } => {
             let found: Actions = book::of_task(model, *resource, task, *interval).collect();
             // a key that ends in `lrm_delete` is read as one of task `delete` (rules 3.2.3, 3.22.2)

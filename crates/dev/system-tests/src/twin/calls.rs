@@ -76,8 +76,12 @@ impl Calls {
         let mut has_news = false;
         for record in String::from_utf8_lossy(&bytes).split_terminator('\x1e') {
             let words: Vec<&str> = record.split('\x1f').collect();
-            let fields: Fields =
-                words.chunks_exact(2).map(|pair| (pair[0].to_owned(), pair[1].to_owned())).collect();
+            let fields: Fields = words
+                .as_chunks()
+                .0
+                .iter()
+                .map(|&[name, value]| (name.to_owned(), value.to_owned()))
+                .collect();
             self.records += 1;
             has_news |= if fields.contains_key("rc") { self.end(fields) } else { self.begin(fields) };
         }

@@ -159,7 +159,7 @@ fn shortened(frame: &[u8], chance: &mut Chance) -> Option<Vec<u8>> {
 
 /// The Internet's checksum.
 fn checksum(header: &[u8]) -> u16 {
-    let words = header.chunks_exact(2).map(|pair| u32::from(u16::from_be_bytes([pair[0], pair[1]])));
+    let words = header.as_chunks().0.iter().map(|pair| u32::from(u16::from_be_bytes(*pair)));
     let mut sum: u32 = words.sum();
     while sum > 0xffff {
         sum = (sum & 0xffff) + (sum >> 16);

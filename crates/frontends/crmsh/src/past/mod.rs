@@ -35,7 +35,7 @@ pub struct Past {
 impl Past {
     /// Looks at `live`, or at a report: a folder or an archive.
     pub fn open(&mut self, source: &str) -> Result<(), String> {
-        let path = Some(Path::new(source)).filter(|_| source != "live");
+        let path = (source != "live").then_some(Path::new(source));
         if path.is_some_and(|it| !it.exists()) {
             return Err(format!("source {source} doesn't exist"));
         }

@@ -69,7 +69,7 @@ impl Context<'_> {
                 (name.unwrap_or_default(), Vec::new())
             }
         };
-        print_lines(&show::config(&configuration, &name, &members))?;
+        _ = print_lines(&show::config(&configuration, &name, &members))?;
         if let Some(whole) = corosync {
             println!("\nQuorum:");
             quorum::shown(&whole).lines().for_each(|line| println!("  {line}"));

@@ -20,7 +20,7 @@ impl Context<'_> {
         let is_stonith = family == Family::Stonith;
         let code = live::print_resources(&mut self.session()?, self.options, filter, is_stonith)?;
         if is_stonith && filter.is_empty() {
-            print_lines(&show::level_section(&self.configuration()?))?;
+            _ = print_lines(&show::level_section(&self.configuration()?))?;
         }
         Ok(code)
     }

@@ -170,8 +170,9 @@ pub fn destroy(options: &Options) -> Result<ExitCode> {
         .filter(|(_, answer)| matches!(answer, Ok(Answer::Facts(facts)) if runs(facts)))
         .map(|(host, _)| host)
         .collect();
-    tell(fleet.ask_all(&managed, &Request::Run(Job::StopManager)), None);
-    tell(fleet.ask_all(&hosts, &Request::Run(Job::Disable)), None);
+    // failures are printed, but only the last request decides the exit code
+    _ = tell(fleet.ask_all(&managed, &Request::Run(Job::StopManager)), None);
+    _ = tell(fleet.ask_all(&hosts, &Request::Run(Job::Disable)), None);
     println!("Removing all cluster configuration files...");
     let done = options.flag("--all").then_some("Successfully destroyed cluster");
     Ok(tell(fleet.ask_all(&hosts, &Request::Leave { alone: false }), done))

@@ -185,7 +185,7 @@ fn status(full: bool) -> Result<()> {
         }
         if full {
             println!("\nSBD header on device '{device}':");
-            sbd(&["-d", device, "dump"])?;
+            _ = sbd(&["-d", device, "dump"])?;
         }
     }
     Ok(())

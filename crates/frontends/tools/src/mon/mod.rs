@@ -217,7 +217,7 @@ impl<'g> Monitor<'g> {
 
     fn write_file(&self) {
         if self.destination.is_some() {
-            self.once();
+            _ = self.once();
         }
     }
 

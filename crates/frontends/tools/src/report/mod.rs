@@ -67,7 +67,7 @@ pub fn run(words: &[String]) -> ExitCode {
 }
 
 fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
-    let now = jiff::Zoned::now();
+    let now = jiff::ZonedDateTime::now();
     let window = Window::new(given.value("from"), given.value("to"), &now).map_err(usage)?;
     let destination = destination(given, &now)?;
     let mut mask = Mask::new(given.values("mask")).map_err(usage)?;
@@ -114,7 +114,7 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
 }
 
 /// Where the result goes: as named, else below the current directory with the date.
-fn destination(given: &Given, now: &jiff::Zoned) -> Result<PathBuf, Problem> {
+fn destination(given: &Given, now: &jiff::ZonedDateTime) -> Result<PathBuf, Problem> {
     let named = match given.words.as_slice() {
         [] => given.value("dest"),
         [name] => Some(name.as_str()),

@@ -1,12 +1,12 @@
 //! The time that a report is about.
 
 use jiff::civil::{Date, DateTime, Time};
-use jiff::{Span, Zoned};
+use jiff::{Span, ZonedDateTime};
 
 /// From a moment to another.
 pub struct Window {
-    from: Zoned,
-    to: Zoned,
+    from: ZonedDateTime,
+    to: ZonedDateTime,
 }
 
 /// In the message about a text that is no time.
@@ -20,7 +20,7 @@ impl Window {
     ///
     /// # Errors
     /// A text is no time, or the window ends before it begins.
-    pub fn new(from: Option<&str>, to: Option<&str>, now: &Zoned) -> Result<Window, String> {
+    pub fn new(from: Option<&str>, to: Option<&str>, now: &ZonedDateTime) -> Result<Window, String> {
         let to = to.filter(|text| *text != "now").map_or(Ok(now.clone()), |text| moment(text, now))?;
         let from = match from {
             Some(text) => moment(text, now)?,
@@ -61,16 +61,16 @@ impl Window {
     }
 }
 
-fn text(at: &Zoned) -> String {
+fn text(at: &ZonedDateTime) -> String {
     at.strftime("%Y-%m-%d %H:%M:%S").to_string()
 }
 
 /// `YYYY-M-D[ H:M[:S]]` or `H:M[:S]` of today, or `@SECONDS` since 1970.
-fn moment(text: &str, now: &Zoned) -> Result<Zoned, String> {
+fn moment(text: &str, now: &ZonedDateTime) -> Result<ZonedDateTime, String> {
     if let Some(at) =
         text.strip_prefix('@').and_then(|it| jiff::Timestamp::from_second(it.parse().ok()?).ok())
     {
-        return Ok(at.to_zoned(now.time_zone().clone()));
+        return Ok(at.to_zoned_datetime(now.time_zone().clone()));
     }
     let words: Vec<&str> = text.split_whitespace().collect();
     let parsed = match words.as_slice() {
@@ -79,7 +79,7 @@ fn moment(text: &str, now: &Zoned) -> Result<Zoned, String> {
         [day, time] => date(day).zip(time_of_day(time)).map(|(date, time)| date.to_datetime(time)),
         _ => None,
     };
-    let moment = parsed.and_then(|at: DateTime| at.to_zoned(now.time_zone().clone()).ok());
+    let moment = parsed.and_then(|at: DateTime| at.to_zoned_datetime(now.time_zone().clone()).ok());
     moment.ok_or_else(|| format!("'{text}' {INVALID}: use YYYY-MM-DD HH:MM:SS, or HH:MM:SS for today"))
 }
 

@@ -1,7 +1,6 @@
 //! A start that overlaps the stop of the manager (rule 4.6.7). Of two ordered units, systemd runs the stop job first. The manager
 //! in turn waits for the result of the start, so both would wait until its timeout.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use platform::drop_in::MANAGERS;
@@ -14,12 +13,12 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Systemd {
     /// Runs beside the wait for a job, and removes the order of its unit if the job waits while the manager stops.
-    pub(super) async fn prevent_deadlock(&self, unit: &Unit, job: &str) -> Infallible {
+    pub(super) async fn prevent_deadlock(&self, unit: &Unit, job: &str) -> ! {
         loop {
             tokio::time::sleep(CHECK_INTERVAL).await;
             // the wait for the job reports errors of the bus
             if self.unblock(unit, job).await == Ok(true) {
-                return std::future::pending().await;
+                std::future::pending::<!>().await;
             }
         }
     }

@@ -1,7 +1,6 @@
 //! The stop of a service (rule 4.6.12). systemd reports a stop job as done also if it has given up, so a stop that was cut short
 //! succeeds only if the service is shown to have ended. For a hung service, the caller asks for more evidence after any stop (rule 4.6.17).
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use platform::process::Identity;
@@ -135,9 +134,9 @@ impl Systemd {
         location: &Location,
         hints: StopHints,
         has_killed: &mut bool,
-    ) -> Infallible {
+    ) -> ! {
         let Some(grace) = hints.kill_after.filter(|_| !matches!(location, Location::Outside(_))) else {
-            return std::future::pending().await;
+            std::future::pending::<!>().await
         };
         let all = || before.service.processes().unwrap_or_default();
         let servers = if before.runs_command { Vec::new() } else { all() };

@@ -6,7 +6,6 @@ mod mounts;
 mod root;
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::io;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
@@ -72,7 +71,7 @@ fn layout(job: &Job, unit: &Unit) -> io::Result<Option<Layout>> {
     (!is_outside).then(|| Layout::of(unit)).transpose()
 }
 
-fn enter(job: &Job) -> Result<Infallible, Refusal> {
+fn enter(job: &Job) -> Result<!, Refusal> {
     let unit =
         job.unit.as_deref().filter(|_| has_systemd()).map(Unit::inspect).transpose()?.unwrap_or_default();
     let layout = layout(job, &unit)?;

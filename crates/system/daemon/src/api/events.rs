@@ -1,6 +1,5 @@
 //! The journal as server-sent events, as far as the reader may read the CIB.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -52,7 +51,7 @@ struct Reader {
     gets_evidence: bool,
     /// Whether that is known.
     looked: bool,
-    sender: mpsc::Sender<Result<SseEvent, Infallible>>,
+    sender: mpsc::Sender<Result<SseEvent, !>>,
 }
 
 impl Reader {

@@ -225,7 +225,7 @@ fn failed(error: impl std::fmt::Display) -> Problem {
 fn local_time(seconds: i64) -> Result<String, Problem> {
     let at =
         jiff::Timestamp::from_second(seconds).map_err(|it| Problem::new("invalid", 64, it.to_string()))?;
-    Ok(at.to_zoned(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M:%S").to_string())
+    Ok(at.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M:%S").to_string())
 }
 
 /// Gives the standard output.

@@ -22,7 +22,6 @@ mod stored;
 mod unstored;
 mod validation;
 
-use std::convert::Infallible;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -274,11 +273,7 @@ pub(crate) async fn serve(listener: UnixListener, context: Context) {
 }
 
 /// Hands a request to its route, with who asks.
-async fn answer(
-    router: Router,
-    peer: peer::Peer,
-    mut request: Request<Incoming>,
-) -> Result<Response, Infallible> {
+async fn answer(router: Router, peer: peer::Peer, mut request: Request<Incoming>) -> Result<Response, !> {
     // the connection takes in more than the bound
     if head_length(&request) > MAX_HEAD {
         let text = format!("the request header is longer than {MAX_HEAD} bytes");

@@ -1,7 +1,5 @@
 //! The warning that a change of the configuration is not on this node's disk.
 
-use std::convert::Infallible;
-
 use axum::http::HeaderValue;
 use axum::response::{IntoResponseParts, ResponseParts};
 
@@ -25,9 +23,9 @@ impl NotStored {
 }
 
 impl IntoResponseParts for NotStored {
-    type Error = Infallible;
+    type Error = !;
 
-    fn into_response_parts(self, mut parts: ResponseParts) -> Result<ResponseParts, Infallible> {
+    fn into_response_parts(self, mut parts: ResponseParts) -> Result<ResponseParts, !> {
         if let Some(value) = self.0.and_then(|text| HeaderValue::try_from(api::encoded(&text)).ok()) {
             parts.headers_mut().insert(api::NOT_STORED_HEADER, value);
         }

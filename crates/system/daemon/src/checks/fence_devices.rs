@@ -114,7 +114,7 @@ impl FenceDevices {
 
     async fn repeat(self: Arc<Self>) {
         sleep(PERIODIC_OFFSET * self.rank()).await;
-        for round in 1_u64.. {
+        for round in 1..=u64::MAX {
             sleep(INTERVAL).await;
             if round.is_multiple_of(ALL_EVERY) {
                 self.check(|_| true).await;

@@ -64,7 +64,7 @@ impl Return {
     /// When something is due, if the link stays as it is.
     pub fn deadline(&self) -> Option<Instant> {
         let outage = self.outage.as_ref()?;
-        let retry = Some(RETRY).filter(|_| !outage.was_retried);
+        let retry = (!outage.was_retried).then_some(RETRY);
         Some(outage.ended? + ANNOUNCEMENTS.get(outage.announced).copied().into_iter().chain(retry).min()?)
     }
 }

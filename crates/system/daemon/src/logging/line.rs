@@ -83,7 +83,7 @@ impl Line {
     }
 
     fn columns(&self, zone: TimeZone, host: &str, pid: u32) -> String {
-        let time = self.at.to_zoned(zone).strftime("%b %d %H:%M:%S%.3f");
+        let time = self.at.to_zoned_datetime(zone).strftime("%b %d %H:%M:%S%.3f");
         let (program, priority) = (self.program(), self.priority.name());
         format!("{time} {host} {program:<19} [{pid}] (systole) {priority}: {}\n", self.text)
     }

@@ -135,7 +135,7 @@ fn acl_entries(path: &Path, is_directory: bool) -> Vec<(bool, u32)> {
         let mut value = vec![0; length];
         let Ok(length) = rustix::fs::lgetxattr(path, *name, &mut value[..]) else { continue };
         // a version is followed by entries of a tag, the permissions and the number
-        let entries = value.get(4..length).unwrap_or_default().chunks_exact(8);
+        let entries = value.get(4..length).unwrap_or_default().as_chunks::<8>().0.iter();
         let named = entries.filter(|it| matches!(it[0], USER | GROUP));
         all.extend(named.map(|it| (it[0] == GROUP, u32::from_le_bytes([it[4], it[5], it[6], it[7]]))));
     }
@@ -215,7 +215,7 @@ fn vacate(directory: &Path) -> io::Result<Option<String>> {
     if !directory.exists() || fs::remove_dir(directory).is_ok() {
         return Ok(None);
     }
-    let time = jiff::Zoned::now().strftime("%Y%m%d-%H%M%S").to_string();
+    let time = jiff::ZonedDateTime::now().strftime("%Y%m%d-%H%M%S").to_string();
     let mut names = (0..).map(|number| sibling(directory, &format!(".saved-{time}{}", "+".repeat(number))));
     let saved = names.find(|it| it.symlink_metadata().is_err()).unwrap_or_default();
     fs::rename(directory, &saved).map_err(named(directory))?;

@@ -159,6 +159,6 @@ pub(super) fn with_group(mode: u32, group: u32) -> u32 {
 /// The position of an entry's permission. After a version of 4 bytes, each entry has a tag and a permission of
 /// 2 bytes and an id of 4, all little-endian (`linux/posix_acl_xattr.h`).
 fn entry(acl: &[u8], tag: u16) -> Option<usize> {
-    let number = acl.get(4..)?.chunks_exact(8).position(|it| it.starts_with(&tag.to_le_bytes()))?;
+    let number = acl.get(4..)?.as_chunks::<8>().0.iter().position(|it| it.starts_with(&tag.to_le_bytes()))?;
     Some(4 + number * 8 + 2)
 }

@@ -16,14 +16,14 @@ struct Condition {
 /// After the type and the count, each condition has a name, two flags (an alternative, negated), a value and a result.
 fn parse(line: &str) -> Vec<Condition> {
     let words = values::words(line);
-    let condition = |fields: &[String]| {
+    let condition = |fields: &[String; 5]| {
         let mark = |at: usize, sign| if fields[at] == "true" { sign } else { "" };
         Condition {
             line: format!("{}={}{}{}", fields[0], mark(1, "|"), mark(2, "!"), fields[3]),
             has_failed: fields[4].starts_with('-'),
         }
     };
-    words.get(2..).unwrap_or_default().chunks_exact(5).map(condition).collect()
+    words.get(2..).unwrap_or_default().as_chunks().0.iter().map(condition).collect()
 }
 
 /// Has systemd test them now. `None` if it cannot, as before version 243.

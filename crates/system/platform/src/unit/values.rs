@@ -54,7 +54,7 @@ pub(super) fn duration(text: &str) -> Option<Duration> {
 /// After the type and the count, each condition has a name, two flags (an alternative, negated), a value and a result.
 pub(super) fn required_paths(line: &str) -> Vec<String> {
     let words = words(line);
-    let conditions = words.get(2..).unwrap_or_default().chunks_exact(5);
+    let conditions = words.get(2..).unwrap_or_default().as_chunks::<5>().0.iter();
     let is_about_path =
         |name: &str| ["PathExists", "FileNotEmpty", "FileIsExecutable"].iter().any(|it| name.ends_with(it));
     conditions

@@ -168,7 +168,7 @@ fn set_aside(
         !names_in(&layout.datadir)?.is_empty(),
         root.map(|_| config_files(layout)).transpose()?.unwrap_or_default(),
     );
-    let time = jiff::Zoned::now().strftime("%Y%m%d-%H%M%S").to_string();
+    let time = jiff::ZonedDateTime::now().strftime("%Y%m%d-%H%M%S").to_string();
     let mut suffixes =
         (1..).map(|it| if it > 1 { format!("saved-{time}-{it}") } else { format!("saved-{time}") });
     let is_free =

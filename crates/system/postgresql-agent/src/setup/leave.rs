@@ -40,7 +40,7 @@ pub fn describe(instance: &Instance) -> io::Result<Vec<String>> {
         written.filter_map(|it| fs::metadata(instance.data("pg_wal").join(it)).ok()?.modified().ok()).max();
     let last = last
         .and_then(|it| jiff::Timestamp::try_from(it).ok())
-        .map(|it| it.to_zoned(jiff::tz::TimeZone::system()));
+        .map(|it| it.to_zoned_datetime(jiff::tz::TimeZone::system()));
     Ok(Vec::from_iter(
         last.map(|it| format!("its WAL was last written at {}", it.strftime("%Y-%m-%d %H:%M:%S %Z"))),
     ))

@@ -156,7 +156,7 @@ pub fn find_all(
 }
 
 /// Mostly one action, or a few.
-pub type Actions = SmallVec<[ActionId; 4]>;
+pub type Actions = SmallVec<ActionId, 4>;
 
 /// The actions of this purpose that match, oldest first; with a `node` those on it. Matches without a node are
 /// bound to `node`, all of them (rule 3.2.6).
