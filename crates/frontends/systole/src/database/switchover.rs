@@ -22,7 +22,7 @@ fn candidates<'a>(database: &'a Database, target: Option<&str>) -> Vec<&'a Membe
     standbys.filter(|it| target.is_none_or(|node| it.node == node)).collect()
 }
 
-/// What to wait for, if no candidate streams yet and one will do so without a repair.
+/// What to wait for, if no candidate streams yet, and one is running and reports no problem. It may still never connect.
 fn awaited(candidates: &[&Member]) -> Option<String> {
     let on_the_way = [State::Recovering, State::Waiting, State::CatchingUp].map(State::name);
     let next = candidates.iter().find(|it| on_the_way.contains(&it.state()) && it.problem().is_none());
