@@ -158,7 +158,7 @@ impl Database {
         self.members.iter().find(|it| it.is_primary())
     }
 
-    fn standbys(&self) -> impl Iterator<Item = &Member> {
+    pub fn standbys(&self) -> impl Iterator<Item = &Member> {
         self.members.iter().filter(|it| !it.is_primary())
     }
 

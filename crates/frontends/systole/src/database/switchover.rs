@@ -18,8 +18,7 @@ const CATCH_UP: Duration = Duration::from_secs(60);
 
 /// The standbys that the user would accept as the next primary.
 fn candidates<'a>(database: &'a Database, target: Option<&str>) -> Vec<&'a Member> {
-    let standbys = database.members.iter().filter(|it| !it.is_primary());
-    standbys.filter(|it| target.is_none_or(|node| it.node == node)).collect()
+    database.standbys().filter(|it| target.is_none_or(|node| it.node == node)).collect()
 }
 
 /// What to wait for, if no candidate streams yet, and one is running and reports no problem. It may still never connect.
