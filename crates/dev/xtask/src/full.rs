@@ -106,7 +106,9 @@ pub fn everything(root: &Path) -> Result<Report, String> {
 
 /// `cargo xtask soak`.
 pub fn soak(root: &Path) -> Result<Report, String> {
-    run(root, checks(root, is_in_soak)?, &[long_tests(root)])
+    let checks = checks(root, is_in_soak)?;
+    let parts = Vec::from_iter(grades(root, &checks).into_iter().chain([long_tests(root)]));
+    run(root, checks, &parts)
 }
 
 /// Fails unless the searches and the system tests of the soak have passed on these sources.
@@ -125,13 +127,20 @@ pub fn require_soak(root: &Path) -> Result<(), String> {
 /// The gate of a release, after [`require_soak`].
 pub fn gate(root: &Path) -> Result<Report, String> {
     let mut parts = gate_parts(root);
-    for test in checks(root, |test| test.starts_with(LONG_RANDOM))? {
-        let record = program::target(root).join(test.replace("::", "/")).join("record.json");
-        parts.push(part(format!("grades of {test}"), Scope::Everything, move |report| {
-            report.record(&test, succeed(cargo(root, &["xtask", "random", "--grade"]).arg(&record)));
-        }));
-    }
+    parts.extend(grades(root, &checks(root, is_in_soak)?));
     run(root, checks(root, |check| !is_in_soak(check) && !is_beside_the_gate(check))?, &parts)
+}
+
+/// Grades the records of the long random runs among `checks`. A change to the code that reports on a cluster voids these
+/// passes, but not those of the runs. A new version voids neither, so a gate on another machine does not need the records.
+fn grades<'a>(root: &'a Path, checks: &[String]) -> Vec<Part<'a>> {
+    let grade = |test: String| {
+        let record = program::target(root).join(test.replace("::", "/")).join("record.json");
+        part(format!("grades of {test}"), Scope::SystemTest, move |report| {
+            report.record(&test, succeed(cargo(root, &["xtask", "random", "--grade"]).arg(&record)));
+        })
+    };
+    checks.iter().filter(|it| it.starts_with(LONG_RANDOM)).cloned().map(grade).collect()
 }
 
 /// Those that only a release has come first, because they are the likeliest to fail.
@@ -187,7 +196,8 @@ pub fn named(root: &Path, names: &[&str]) -> Result<Report, String> {
             names.iter().map(|name| system::find(&all, name)).collect::<Result<_, _>>()?
         }
     };
-    run(root, selected, &[])
+    let parts = grades(root, &selected);
+    run(root, selected, &parts)
 }
 
 fn passes<'a>(
@@ -259,6 +269,23 @@ mod tests {
             &["lab::losses", "random::short"],
         ];
         assert_eq!(stages(expected.concat().into_iter().map(str::to_owned).collect()), expected);
+    }
+
+    #[test]
+    fn the_grades_of_a_long_run_depend_on_the_grader_and_not_on_the_changelog() {
+        let root = &test_support::workspace_root();
+        let parts = grades(root, &["random::short", "random::seed1-2x50", "vms::drbd"].map(str::to_owned));
+        let [Part { name, scope, .. }] = &parts[..] else { panic!("only a long run is graded again") };
+        for (file, is_covered) in [
+            ("crates/analysis/grader/src/lib.rs", true),
+            ("crates/analysis/view/src/incidents/mod.rs", true),
+            ("crates/dev/system-tests/src/random_test/record.rs", true),
+            ("crates/dev/system-tests/random/known-faults.list", true),
+            ("crates/dev/test-data/state/9.tar.xz", false),
+            ("CHANGELOG.md", false),
+        ] {
+            assert_eq!(scope.covers(root, name, file), is_covered, "{file}");
+        }
     }
 
     #[test]

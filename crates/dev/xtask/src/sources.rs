@@ -53,7 +53,8 @@ pub enum Scope {
 }
 
 impl Scope {
-    fn covers(self, root: &Path, check: &str, file: &str) -> bool {
+    /// Whether a change to this file voids the pass of a check.
+    pub fn covers(self, root: &Path, check: &str, file: &str) -> bool {
         let inside = file.strip_prefix("crates/").unwrap_or_default();
         let is_in = |folders: &[&str]| folders.iter().any(|it| inside.starts_with(it));
         let is_crate_test = inside.split('/').nth(2) == Some("tests") && !is_in(&["dev/system-tests/"]);
