@@ -32,6 +32,7 @@ jobs:
       CARGO_TERM_COLOR: never
       PROGRESS: |
         target/full-tests.txt
+        target/random
         target/soak.txt
     steps:
       - uses: actions/checkout@v4
