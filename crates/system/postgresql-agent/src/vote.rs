@@ -17,7 +17,7 @@ use crate::query::{Access, Server};
 use crate::{server, stray};
 
 /// How long members are waited for that accept no connection. One that replays its WAL has until the deadline.
-const ABSENT: Duration = seconds(10);
+pub const ABSENT: Duration = seconds(10);
 
 /// How long a majority waits for further members that are connected. Those are spared a rewind.
 const GRACE: Duration = Duration::from_millis(300);

@@ -3,7 +3,7 @@
 use std::io;
 use std::time::{Duration, Instant};
 
-use postgresql_rule::{Answer, Mark, Position, Repair, Rule, Source};
+use postgresql_rule::{Answer, Mark, Position, Refusal, Repair, Rule, Source};
 use postgresql_types::{Problem, Report, STANDBY_SCORE, State, StuckArchiver};
 
 use super::repair::{Repairs, Upstream};
@@ -35,6 +35,8 @@ const MISLED: &str = "to forget a timeline of which no WAL has arrived";
 #[derive(Default)]
 pub struct Standby {
     upstream: Option<Upstream>,
+    /// When the last primary closed the connection, as it does in a demotion. `None` if it fell silent instead.
+    closed_at: Option<Instant>,
     repairs: Repairs,
     volumes: volumes::Watch,
     consumers: crate::consumers::Consumers,
@@ -67,16 +69,17 @@ impl Standby {
     /// Asks the known primary, or looks for one. The error has the answers of the other members.
     fn find_primary(&mut self, instance: &Instance) -> Result<Seen, Vec<Answer>> {
         let look = |upstream: &mut Upstream| {
-            let status = upstream
-                .server
-                .status()
-                .ok()
-                .filter(|it| it.leads() && it.timeline == Some(upstream.answer.history.timeline))?;
+            let status = upstream.server.status()?;
+            if !status.leads() || status.timeline != Some(upstream.answer.history.timeline) {
+                return Err(io::Error::other("it is no longer the primary"));
+            }
             upstream.answer.marks = status.marks.clone();
-            Some(Seen { status, followers: upstream.server.followers(&instance.database.names()).ok()? })
+            Ok(Seen { status, followers: upstream.server.followers(&instance.database.names())? })
         };
-        if let Some(seen) = self.upstream.as_mut().and_then(look) {
-            return Ok(seen);
+        match self.upstream.as_mut().map(look) {
+            Some(Ok(seen)) => return Ok(seen),
+            Some(Err(error)) => self.closed_at = (error.kind() != io::ErrorKind::TimedOut).then(Instant::now),
+            None => {}
         }
         (self.upstream, self.stall) = (None, None);
         let answers = instance.survey(ASK);
@@ -87,7 +90,7 @@ impl Standby {
             })
         };
         self.upstream = answers.iter().find(|it| it.leads()).and_then(connect);
-        self.upstream.as_mut().and_then(look).ok_or(answers)
+        self.upstream.as_mut().and_then(|it| look(it).ok()).ok_or(answers)
     }
 
     fn stalled_for(&mut self, lsn: u64) -> Duration {
@@ -135,7 +138,9 @@ impl Standby {
         let seen = match self.find_primary(instance) {
             Ok(seen) => seen,
             Err(answers) => {
-                return without_primary(instance, answers, report(State::Waiting)).map(|()| Pace::Changing);
+                let expects_vote = self.closed_at.is_some_and(|it| it.elapsed() < vote::ABSENT);
+                without_primary(instance, answers, report(State::Waiting), expects_vote)?;
+                return Ok(Pace::Changing);
             }
         };
         retention::observe(instance, seen.status.lsn, &seen.followers);
@@ -382,7 +387,15 @@ impl Standby {
 }
 
 /// Publishes whether a promotion would succeed. The positions may still change, so that is only a hint.
-fn without_primary(instance: &Instance, mut answers: Vec<Answer>, report: Report) -> io::Result<()> {
+///
+/// With `expects_vote`, the former primary is probably restarting as a standby, so a missing majority leaves the score as it is. The
+/// promotion waits for that vote. Without a score, the cluster would end the switchover, and could then promote the former primary again.
+fn without_primary(
+    instance: &Instance,
+    mut answers: Vec<Answer>,
+    report: Report,
+    expects_vote: bool,
+) -> io::Result<()> {
     answers.push(vote::own_view(
         instance,
         instance.connect(&instance.name, Access::Replication, seconds(10))?.answer()?,
@@ -394,8 +407,14 @@ fn without_primary(instance: &Instance, mut answers: Vec<Answer>, report: Report
     let (report, score) = match Rule::COMPLETE.promotion(&instance.name, &instance.database.names(), &answers)
     {
         Err(refusal) => {
+            let keeps_score = expects_vote && matches!(refusal, Refusal::NoMajority { .. });
             let (problem, text) = promote::explain(refusal);
-            (report.with_problem(problem, text), None)
+            let report = report.with_problem(problem, text);
+            if keeps_score {
+                instance.publish_report(&report);
+                return Ok(());
+            }
+            (report, None)
         }
         Ok(_) => match Backoff::read(instance, Volatile::Failed).filter(|it| !it.is_over) {
             Some(failure) => (report.with_problem(Problem::PromotionFailed, failure.text), None),
