@@ -134,5 +134,6 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
         "A replication slot keeps WAL on a standby, or an outside standby does not follow the primary.",
     ),
     (81, &[Warning], "A restore of a replicated database may follow a timeline that was begun by hand."),
+    (82, &[Warning], "The address of a replicated database is in another service's group, and is stopped."),
     (90, &[Warning], "A file system of the cluster has used 90 % of its space or inodes."),
 ];

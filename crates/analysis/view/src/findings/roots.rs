@@ -274,7 +274,8 @@ fn of_cause(cause: &Cause) -> Option<(Subject, Rank)> {
                 | DatabaseTrouble::Consumer
                 | DatabaseTrouble::Timeline
                 | DatabaseTrouble::Subscription
-                | DatabaseTrouble::Removal,
+                | DatabaseTrouble::Removal
+                | DatabaseTrouble::Address,
             ..
         } => {
             return None;

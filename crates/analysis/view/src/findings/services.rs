@@ -108,6 +108,9 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
         Cause::Database { trouble: DatabaseTrouble::Removal, .. } => {
             (75, "its servers may be down, and its address no longer follows the primary")
         }
+        Cause::Database { trouble: DatabaseTrouble::Address, .. } => {
+            (82, "the database runs, but its clients get no answer")
+        }
         Cause::Host { issue, .. } => number_and_reason(issue),
         _ => Doctor::ByImpact.finding(None),
     };

@@ -2,10 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use change::services::address_parameter;
+use change::services::{Services, address_parameter, ids};
 use cib::value::Role;
 use scheduler::model::{Model, ResourceId};
 use scheduler::state::parameters;
+
+use super::{Finding, Service, State};
+use crate::why::DatabaseTrouble;
 
 /// By outermost resource: the addresses in it, or else the single ones that it has to run with.
 pub(super) fn all(model: &mut Model<'_>) -> BTreeMap<String, BTreeSet<String>> {
@@ -37,5 +40,29 @@ pub(super) fn all(model: &mut Model<'_>) -> BTreeMap<String, BTreeSet<String>> {
     }
     all.into_iter()
         .map(|(id, addresses)| (model.resources[id].configured_id.to_string(), addresses))
+        .collect()
+}
+
+/// The running databases whose address is stopped, and has been put into the group of another service. The state of the database
+/// then no longer includes that of the address.
+pub(super) fn stopped_elsewhere(services: &[Service], named: &Services) -> Vec<Finding> {
+    let of_address = |address: &Service| {
+        let name = ids::name_of_address(&address.id)?;
+        let database = services.iter().find(|it| it.id == name && it.is_up())?.database.as_ref()?;
+        let owner = &named.find(&address.id).filter(|it| it.name != name)?.name;
+        let fix = match address.state {
+            State::Disabled => format!(
+                "run 'systole service start {owner}'. To stop only another member of that group, use 'pcs resource disable'"
+            ),
+            _ => format!("repair {owner}, or take the other members out of that group"),
+        };
+        let text = format!("clients cannot reach {name}: its address {} is stopped in {owner}", address.id);
+        let cause = database.cause(&database.primary()?.node, DatabaseTrouble::Address, text, &fix);
+        Some(Finding { cause, resources: vec![name.to_owned()] })
+    };
+    services
+        .iter()
+        .filter(|it| matches!(it.state, State::Disabled | State::Down))
+        .filter_map(of_address)
         .collect()
 }

@@ -260,6 +260,8 @@ fn of_run(mut run: Run<'_>) -> Health {
     risks.extend(run.facts.stopped_roll.clone().map(|cause| Finding { cause, resources: Vec::new() }));
     risks.extend(findings::fence_race(&run));
     risks.extend(database::risks(&services));
+    let named = Services::of_typed(&run.model.cib.configuration);
+    risks.extend(addresses::stopped_elsewhere(&services, &named));
     risks.extend(disks::risks(run.cib));
     let found = findings::present(&run, &shortcomings, &services);
     let (wished, mut problems) = found.into_iter().partition(|it| it.cause.is_requested());
@@ -293,7 +295,7 @@ fn of_run(mut run: Run<'_>) -> Health {
         risks,
         untried: table.as_ref().map(|it| untried::all(&run.model, &services, it)).unwrap_or_default(),
         hosts: table,
-        named: Services::of_typed(&run.model.cib.configuration),
+        named,
         addresses,
         disks: disks::all(&run, &evidence.subjects, &services),
         waits: why::waits::all(&run),

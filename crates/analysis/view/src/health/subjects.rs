@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::value::{Role, Score};
-use scheduler::model::{Location, Model, NodeId, Resource, ResourceId};
+use scheduler::model::{Discovery, Location, Model, NodeId, Resource, ResourceId};
 use scheduler::state::{launcher_of_node, parameters};
 
 use crate::why::guard;
@@ -164,7 +164,12 @@ fn own_hosts(
 ) -> BTreeSet<NodeId> {
     let locations = ancestry(model, id).flat_map(|it| &it.locations).map(|it| &model.locations[*it]);
     let mut scores: BTreeMap<NodeId, Score> = BTreeMap::new();
+    // where constraints have exclusive discovery, no other constraint can add a node
+    let mut exclusive = BTreeSet::new();
     for it in locations.filter(|it| it.role != Role::Promoted) {
+        if it.discovery == Discovery::Exclusive {
+            exclusive.extend(it.nodes.iter().map(|(node, _)| *node));
+        }
         let counts = counts(it);
         for (node, score) in it.nodes.iter().filter(|(_, score)| counts || *score >= Score::ZERO) {
             scores.entry(*node).and_modify(|sum| *sum += *score).or_insert(*score);
@@ -176,6 +181,7 @@ fn own_hosts(
     let is_exclusive = ancestry(model, id).any(|it| it.exclusive_discovery);
     let is_allowed = |node: &NodeId| match scores.get(node) {
         _ if (it.is_fence_device || launches_guest) && model.nodes[*node].is_pacemaker_remote() => false,
+        _ if !exclusive.is_empty() && !exclusive.contains(node) => false,
         Some(score) => *score >= Score::ZERO,
         None => it.allowed.contains(*node) && !is_exclusive,
     };

@@ -299,6 +299,8 @@ pub enum DatabaseTrouble {
     Subscription,
     /// `systole database remove` has begun, and has not finished.
     Removal,
+    /// Its address has become a part of another service, and is stopped.
+    Address,
 }
 
 /// A moment as people see it on this host's clock; programs get the seconds since the epoch.

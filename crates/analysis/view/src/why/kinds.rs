@@ -58,7 +58,8 @@ impl Cause {
                     | DatabaseTrouble::Consumer
                     | DatabaseTrouble::Timeline
                     | DatabaseTrouble::Subscription
-                    | DatabaseTrouble::Removal,
+                    | DatabaseTrouble::Removal
+                    | DatabaseTrouble::Address,
                 ..
             } => false,
             Cause::Fencing { .. }

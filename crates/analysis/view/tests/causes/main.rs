@@ -5,6 +5,7 @@
 #![allow(clippy::disallowed_methods, reason = "it reads recorded files")]
 #![allow(clippy::unwrap_used)] // a test
 
+mod addresses;
 mod cases;
 mod cluster;
 mod health;
