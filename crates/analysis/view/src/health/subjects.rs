@@ -1,7 +1,9 @@
 //! The services and fence devices, the hosts that constraints leave to each, and what each has to run with.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+use change::services::Services;
 use cib::value::{Role, Score};
 use scheduler::model::{Discovery, Location, Model, NodeId, Resource, ResourceId};
 use scheduler::state::{launcher_of_node, parameters};
@@ -113,10 +115,13 @@ impl Subjects {
         };
         let hosts = allowed(&|_| true, &dependents);
         let lasting = allowed(&|it| guard::is_permanent(model, it), &in_group);
+        let named = LazyCell::new(|| Services::of_typed(&model.cib.configuration));
         let only = |(subject, hosts): (&Subject, &BTreeSet<NodeId>)| {
             let is_single = !model.resources[model.top_of(subject.instances[0])].promotable
                 && hosts.len() == 1
-                && nodes.len() > 1;
+                && nodes.len() > 1
+                // a database cannot fail over without its address
+                && !named.find(&subject.id).is_some_and(|it| it.is_database());
             hosts.first().copied().filter(|_| is_single)
         };
         let bound = all.iter().zip(&lasting).map(only).collect();
@@ -133,7 +138,7 @@ impl Subjects {
         &self.lasting[index]
     }
 
-    /// The only node that its permanent constraints allow.
+    /// The only node that its permanent constraints allow, unless it belongs to a replicated database.
     pub fn bound_to(&self, index: usize) -> Option<NodeId> {
         self.bound[index]
     }

@@ -9,6 +9,10 @@ use crate::health::running;
 
 /// A healthy pair whose address runs, or does not. `change` gets the address's XML, and returns what replaces it.
 fn pair(has_address: bool, change: impl Fn(&str) -> String) -> (Health, Vec<Problem>) {
+    assess(&pair_text(has_address, change))
+}
+
+fn pair_text(has_address: bool, change: impl Fn(&str) -> String) -> String {
     let mut text = include_str!("../../../../dev/test-data/reference/database-pair-port-blocked.xml")
         .replace("commits=blocked", "commits=replicated")
         .replace("waiting votes stands-alone", "streaming votes stands-alone");
@@ -22,7 +26,11 @@ fn pair(has_address: bool, change: impl Fn(&str) -> String) -> (Health, Vec<Prob
     if !has_address {
         replace(r#"<lrm_resource id="postgresql-address""#, "</lrm_resource>", &|_| String::new());
     }
-    let document = xml::Document::parse(&text).unwrap();
+    text
+}
+
+fn assess(text: &str) -> (Health, Vec<Problem>) {
+    let document = xml::Document::parse(text).unwrap();
     let (cib, now) = (&cib::Cib::from_document(&document).0, cib::iso8601::Zone::UTC.at(0).into());
     let health = view::health::assess(cib, now, &Facts::default());
     let configuration = &change::Configuration::new(document);
@@ -88,5 +96,24 @@ fn only_constraints_with_exclusive_discovery_allow_a_node() {
         assert_eq!(service.bound_to.as_deref(), is_bound.then_some("node1"), "{other}");
         assert_eq!(service.failover == Readiness::Ready, !is_bound, "{other}");
         assert_eq!(health.level(), Level::Ok, "{other}");
+    }
+}
+
+#[test]
+fn a_database_cannot_fail_over_while_its_address_is_tied_to_one_node() {
+    let whole = pair_text(true, str::to_owned);
+    // an abandoned removal has deleted the colocation
+    let loose = Vec::from_iter(whole.lines().filter(|it| !it.contains("<rsc_colocation"))).join("\n");
+    for text in [whole, loose] {
+        for tie in
+            [r#"node="node1" score="0" resource-discovery="exclusive""#, r#"node="node2" score="-INFINITY""#]
+        {
+            let location =
+                format!(r#"<rsc_location id="tie" rsc="postgresql-address" {tie}/></constraints>"#);
+            let (health, _) = assess(&text.replace("</constraints>", &location));
+            let address = health.service("postgresql-address").unwrap();
+            assert!(matches!(address.failover, Readiness::Blocked(_)), "{tie}: {:?}", address.failover);
+            assert_eq!(health.can_fail_over(), Some(false), "{tie}");
+        }
     }
 }
