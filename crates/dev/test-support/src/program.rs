@@ -36,6 +36,11 @@ pub fn built_with(root: &Path, profile: &str) -> Result<PathBuf, String> {
     }
 }
 
+/// This process's own program, to start it again as a helper. The path stays valid when a build replaces the file.
+pub fn own() -> PathBuf {
+    format!("/proc/{}/exe", std::process::id()).into()
+}
+
 /// The program in `SYSTOLE_TEST_BINARY`. A relative path starts at the workspace, because cargo runs tests in their crates.
 pub fn given() -> Option<PathBuf> {
     std::env::var_os("SYSTOLE_TEST_BINARY").map(|path| crate::workspace_root().join(path))

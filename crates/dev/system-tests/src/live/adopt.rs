@@ -32,10 +32,9 @@ impl Drop for Client {
 
 pub fn change_over(cluster: &Cluster) -> io::Result<()> {
     let path = cluster.hosts.shared().join("client.log");
-    let own = std::env::current_exe()?;
     let mut poll = Command::new("ip");
     poll.args(["netns", "exec", &cluster.hosts_as::<Containers>()?.lan()])
-        .arg(own)
+        .arg(test_support::program::own())
         .args(["poll", "192.168.0.120:80"])
         .arg(&path);
     let client = Client(poll.spawn()?);

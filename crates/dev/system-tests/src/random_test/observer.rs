@@ -168,7 +168,7 @@ impl Browser {
     pub fn of(network: &str, server: SocketAddr, log: PathBuf) -> io::Result<Browser> {
         fs::write(&log, "")?;
         let mut command = Command::new("ip");
-        command.args(["netns", "exec", network]).arg(std::env::current_exe()?);
+        command.args(["netns", "exec", network]).arg(test_support::program::own());
         let child = command.args(["poll", &server.to_string()]).arg(&log).spawn()?;
         Ok(Browser { child, log })
     }

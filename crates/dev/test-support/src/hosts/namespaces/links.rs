@@ -31,7 +31,7 @@ impl Namespaces {
             self.in_lan(&["ip", "tuntap", "add", tap, "mode", "tap"])?;
             self.in_lan(&["ip", "link", "set", tap, "master", bridge, "up"])?;
         }
-        let mut relay = self.client_command(&std::env::current_exe()?);
+        let mut relay = self.client_command(&crate::program::own());
         let relay = relay.args(["relay", &near, &far]).args(cable.words()).stdout(Stdio::null());
         host.processes().relay = Some(relay.spawn()?);
         self.heal(name)
