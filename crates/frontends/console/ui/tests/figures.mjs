@@ -1,4 +1,4 @@
-// The console's figures in BENCHMARKS.md, on a live cluster of NODES daemons with RESOURCES resources.
+// Measures the console on a live cluster of NODES daemons with RESOURCES resources.
 
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
