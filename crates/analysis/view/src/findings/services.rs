@@ -109,7 +109,7 @@ fn risk(it: &health::Finding, manager: Manager) -> Finding {
             (75, "its servers may be down, and its address no longer follows the primary")
         }
         Cause::Database { trouble: DatabaseTrouble::Address, .. } => {
-            (82, "the database runs, but its clients get no answer")
+            (82, "the database runs, but does not answer at that address")
         }
         Cause::Host { issue, .. } => number_and_reason(issue),
         _ => Doctor::ByImpact.finding(None),

@@ -56,7 +56,7 @@ pub(super) fn stopped_elsewhere(services: &[Service], named: &Services) -> Vec<F
             ),
             _ => format!("repair {owner}, or take the other members out of that group"),
         };
-        let text = format!("clients cannot reach {name}: its address {} is stopped in {owner}", address.id);
+        let text = format!("clients cannot reach {name} through {}, which is stopped in {owner}", address.id);
         let cause = database.cause(&database.primary()?.node, DatabaseTrouble::Address, text, &fix);
         Some(Finding { cause, resources: vec![name.to_owned()] })
     };

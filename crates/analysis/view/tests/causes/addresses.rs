@@ -59,7 +59,7 @@ fn a_database_is_not_ok_while_its_address_is_stopped_with_another_service() {
         let found = warning(&problems).unwrap();
         assert_eq!(
             found.what,
-            "clients cannot reach postgresql: its address postgresql-address is stopped in shared"
+            "clients cannot reach postgresql through postgresql-address, which is stopped in shared"
         );
         assert_eq!(found.resources, ["postgresql"]);
     }

@@ -9,7 +9,7 @@ use std::path::Path;
 use api::{UnitAction, UnitOnHost, UnitRequest};
 use change::moves::{Way, Wish};
 use change::service_check::Check;
-use change::services::ids;
+use change::services::{Services, ids};
 use change::unit_settings::{CHECK, UnitSettings};
 use change::{Change, Configuration, Pair};
 use client::Client;
@@ -199,12 +199,20 @@ pub fn plan_with_members(
 
 fn taken_address(configuration: &Configuration, owner: xml::NodeId, wanted: &Answers) -> Problem {
     let (address, id, other) = (wanted.get("ip"), wanted.get("id"), configuration.id(owner));
-    let group = configuration
-        .container(owner)
-        .map_or_else(|| format!("{} {other}", ids::group(other)), |it| configuration.id(it).to_owned());
+    // in a group, a failure of the service would move the primary, and its stop would cut off the database's clients
+    let commands = if Services::of(configuration).find(other).is_some_and(|it| it.is_database()) {
+        format!(
+            "'pcs constraint colocation add {id} with {other} INFINITY influence=false' and \
+             'pcs constraint order {other} then {id}'"
+        )
+    } else {
+        let group = configuration
+            .container(owner)
+            .map_or_else(|| format!("{} {other}", ids::group(other)), |it| configuration.id(it).to_owned());
+        format!("'systole resource group add {group} {id}'")
+    };
     refusal(format!(
-        "{address} is the address of the resource {other}: to share it, add the service without an address, and run \
-         'systole resource group add {group} {id}'"
+        "{address} is the address of the resource {other}: to share it, add the service without an address, and run {commands}"
     ))
 }
 

@@ -6,7 +6,7 @@ use postgresql_types::Commits;
 use serde_json::{Value, json};
 use view::health::database::Database;
 use view::health::{Health, Service};
-use view::why::{Cause, Manager, Obstacle, Readiness, obstacles_as_json, readiness_as_json};
+use view::why::{Cause, DatabaseTrouble, Manager, Obstacle, Readiness, obstacles_as_json, readiness_as_json};
 
 use crate::format::Format;
 
@@ -99,10 +99,12 @@ fn text(health: &Health, service: &Service, database: &Database, address: Option
     lines.join("\n") + "\n"
 }
 
-/// With what the checks have found, unless the failover's line shows it.
+/// With a stopped address and what the checks have found, unless the failover's line shows it.
 fn risks(health: &Health, service: &Service, database: &Database) -> Vec<Obstacle> {
-    let found =
-        health.risks.iter().filter(|it| it.resources.contains(&service.id) && it.cause.issue().is_some());
+    let is_outside = |cause: &Cause| {
+        cause.issue().is_some() || matches!(cause, Cause::Database { trouble: DatabaseTrouble::Address, .. })
+    };
+    let found = health.risks.iter().filter(|it| it.resources.contains(&service.id) && is_outside(&it.cause));
     let is_new = |cause: &Cause| service.failover.obstacles().iter().all(|it| it.cause != *cause);
     let causes = database.data_risks().into_iter().chain(found.map(|it| it.cause.clone()).filter(is_new));
     causes.map(|cause| Obstacle { cause, through: Vec::new() }).collect()
