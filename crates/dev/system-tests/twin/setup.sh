@@ -61,8 +61,9 @@ first_boot() {
     start_manager
 }
 
-# After a boot, starts the cluster on this host.
-rejoin() { install_twin; join_corosync; start_manager; }
+# After a boot, starts the cluster on this host. All other nodes must be up: a manager that starts before Corosync has found them
+# may probe on its own.
+rejoin() { install_twin; join_corosync; all_joined; start_manager; }
 
 has_manager() { if has_systemd; then systemctl is-active -q pacemaker; else signal 0 manager 2>/dev/null; fi; }
 
