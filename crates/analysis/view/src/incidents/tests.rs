@@ -574,7 +574,7 @@ fn a_host_on_which_nothing_answers_is_one_incident() {
     assert_eq!(summary(&sick.replace("db node1", "db node2")).len(), 2);
 }
 
-/// Events with positions. Each line is `TIME@NODE UPTIME DELIVERY ...`.
+/// Events with positions. Each line is `TIME@NODE UPTIME DELIVERY ...`, and may set `incarnation` and `view_id`.
 fn placed(journal: &str) -> Vec<api::Event> {
     let line = |it: &str| {
         let [time, uptime, delivery, rest] = Vec::from_iter(it.trim().splitn(4, ' '))[..] else {
@@ -583,7 +583,9 @@ fn placed(journal: &str) -> Vec<api::Event> {
         let mut event = from_text(&format!("{time} {rest}")).remove(0);
         let position =
             [("incarnation", "1"), ("view_id", "a"), ("delivery", delivery), ("uptime_ms", uptime)];
-        event.fields.extend(position.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        for (name, value) in position {
+            event.fields.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+        }
         event
     };
     let mut events = Vec::from_iter(journal.lines().map(line));
@@ -606,6 +608,36 @@ fn a_clock_that_is_set_back_changes_neither_order_nor_length() {
     };
     assert!(of(9_000_000).concat().ends_with("web down for 5.0 s to 15 s"), "{:?}", of(9_000_000));
     assert_eq!(of(0), of(9_000_000));
+}
+
+#[test]
+fn an_arrival_whose_join_is_not_in_an_excerpt_does_not_date_a_later_start() {
+    // node1 has recorded the join of view b itself, so it has not stored that of node2
+    let starts = |later_views: &str| {
+        let first = r#"{"node":"node1","previous":"left","last_alive_ms":2500,"started_ms":5000}"#;
+        let second = r#"{"node":"node1","previous":"failed","last_alive_ms":90000,"started_ms":95000}"#;
+        let journal = format!(
+            "5000@node1 0 0 started previous=left last_alive_ms=2500 started_ms=5000 view_id=0
+            6000@node1 1000 0 view members=node1+node2 came=node1+node2 quorate=true view_id=b
+            6100@node1 1100 1 joined members=node1+node2 starts={first} view_id=b
+            90000@node1 85000 2 settled view_id=b
+            95000@node1 0 0 started previous=failed last_alive_ms=90000 started_ms=95000 incarnation=2 view_id=0
+            6000@node2 6000 0 view members=node1+node2 came=node1 quorate=true view_id=b EXCERPT
+            {later_views} quorate=true view_id=d EXCERPT
+            96100@node2 96100 1 joined members=node1+node2 starts={second} view_id=d EXCERPT"
+        );
+        let events = placed(&journal.replace("EXCERPT", "incarnation=9 excerpt=1-20"));
+        let facts = own::record(&events, &context()).facts.into_iter();
+        Vec::from_iter(facts.filter(|it| matches!(it.what, What::Started(_))).map(|it| it.time_ms))
+    };
+    for later_views in [
+        "96000@node2 96000 0 view members=node1+node2",
+        "96000@node2 96000 0 view members=node1+node2+node3 came=node3",
+        "95900@node2 95900 0 view members=node1+node2+node3 came=node3 quorate=true view_id=c EXCERPT
+        96000@node2 96000 0 view members=node1+node2 lost=node3",
+    ] {
+        assert_eq!(starts(later_views), [5000, 95000], "{later_views}");
+    }
 }
 
 #[test]

@@ -178,6 +178,10 @@ impl<'e> Runs<'e> {
             let (mut lost, mut came, mut view_at) = (BTreeMap::new(), BTreeMap::new(), None);
             for entry in &run.entries {
                 if let Data::View(view) = &entry.data {
+                    // an excerpt lacks the joins that its receiver has, so an earlier arrival may be that of an earlier daemon
+                    if run.is_excerpt {
+                        came.clear();
+                    }
                     lost.extend(view.lost.iter().map(|it| (&*it.node, entry.at)));
                     came.extend(view.came.iter().map(|it| (*it, entry.at)));
                     view_at = Some(entry.at);
