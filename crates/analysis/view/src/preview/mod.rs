@@ -213,10 +213,34 @@ impl Trial {
     /// Time passes: the cluster does all that it has to, and ends moves as the DC does.
     pub fn settle(&mut self) {
         self.course.go_on(&mut self.document, self.now, &self.measured);
+        self.update_scores();
         let ended = cib::temporary::constraints(&self.document);
         if !ended.is_empty() {
             ended.into_iter().for_each(|constraint| self.document.remove(constraint));
             self.course.go_on(&mut self.document, self.now, &self.measured);
+        }
+    }
+
+    /// An agent may give the highest score to whichever copy is the primary, so a switchover is not followed by a move back.
+    fn update_scores(&mut self) {
+        if !self.course.steps.iter().any(|it| it.task == Task::Promote) {
+            return;
+        }
+        let survey = crate::health::copies::survey(&typed(&self.document), self.now, &Facts::default());
+        let replicated = survey.services.iter().filter_map(|it| it.service.replication.as_ref());
+        for data in replicated.filter(|it| it.members.iter().any(|it| it.is_primary())) {
+            for step in self.course.of(&data.id).filter(|it| matches!(it.task, Task::Promote | Task::Demote))
+            {
+                if let Some(score) = data.member(&step.node).and_then(|it| it.score_of_role) {
+                    let name = format!("master-{}", data.id);
+                    crate::simulation::set_transient(
+                        &mut self.document,
+                        &step.node,
+                        &name,
+                        &score.to_string(),
+                    );
+                }
+            }
         }
     }
 

@@ -75,6 +75,31 @@ fn there_is_no_such_warning_while_the_address_runs_or_is_shown_with_its_database
     }
 }
 
+#[test]
+fn the_preview_of_a_switchover_does_not_move_the_primary_and_its_address_back() {
+    use change::moves::{Way, Wish};
+    let document = xml::Document::parse(&pair_text(true, str::to_owned)).unwrap();
+    let (health, _) = assess(&document.to_string());
+    let database = health.service("postgresql").unwrap().database.as_ref().unwrap();
+    let (old, new) = (&database.primary().unwrap().node, &database.standbys().next().unwrap().node);
+    for (way, node) in [(Way::Prefer, new), (Way::Ban, old)] {
+        let mut trial = view::preview::Trial::new(document.clone(), cib::iso8601::Zone::UTC.at(0).into());
+        let mut configuration = change::Configuration::new(document.clone());
+        Wish {
+            way,
+            resource: "postgresql-clone".to_owned(),
+            node: node.clone(),
+            promoted: true,
+            until: None,
+        }
+        .write_temporary(&mut configuration);
+        trial.replace(configuration.document);
+        let text = view::preview::text(&trial.finish());
+        assert!(text.contains(&format!("it is promoted on {new} instead of {old}")), "{text}");
+        assert!(text.contains(&format!("postgresql-address moves from {old} to {new}")), "{text}");
+    }
+}
+
 /// `systole database remove` leaves the address like this, with the rule for its link.
 #[test]
 fn only_constraints_with_exclusive_discovery_allow_a_node() {

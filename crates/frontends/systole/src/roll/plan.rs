@@ -77,25 +77,12 @@ pub fn make(
         let (warnings, node) = left.remove(0);
         let mark = Mark::new(&now.survey, mark::is_standby(&now.configuration, &node), Vec::new());
         let out = simulate(watch, &mut now.configuration, |it| mark.write(it, &node))?;
-        rescore(&mut now);
         let back = simulate(watch, &mut now.configuration, |it| mark.remove(it, &node))?;
         now = Snapshot::with(now.live, now.configuration);
         roll.nodes.push(Visit { node: node.clone(), ..Visit::default() });
         expected.push(Expected { node, warnings, previews: [out, back] });
     }
     Ok(expected)
-}
-
-/// An agent may give the highest score to whichever copy is the primary, so a switchover is not followed by a move back.
-fn rescore(now: &mut Snapshot) {
-    let survey = Snapshot::with(now.live.clone(), now.configuration.clone()).survey;
-    for data in survey.services.iter().filter_map(|it| it.service.replication.as_ref()) {
-        for (member, score) in data.members.iter().filter_map(|it| Some((it, it.score_of_role?.to_string())))
-        {
-            let name = format!("master-{}", data.id);
-            view::simulation::set_transient(&mut now.configuration.document, &member.node, &name, &score);
-        }
-    }
 }
 
 fn nodes(now: &Snapshot, named: &[String]) -> Result<Vec<String>, Problem> {
