@@ -6,6 +6,8 @@ use std::process::ExitCode;
 
 use change::corosync::Transport;
 use clap::Subcommand;
+use commands::Session;
+use commands::watch::Snapshot;
 use host::Places;
 use host::cluster::setup::After;
 use host::cluster::{self, Failure};
@@ -53,7 +55,7 @@ pub enum Command {
     #[command(after_help = "Example:\n  systole cluster remove node3")]
     Remove {
         node: String,
-        /// Remove it even if it is unreachable; it must be powered off and stay off
+        /// Remove it without a question, even if it is unreachable; such a host must be powered off and stay off
         #[arg(long)]
         force: bool,
         /// Continue even if other nodes are unreachable
@@ -82,13 +84,7 @@ pub fn run(command: Command) -> ExitCode {
     let done = match command {
         Command::Init { name, how } => init(&name, &how),
         Command::Join { invitation, how, skip_offline, yes } => join(&invitation, &how, skip_offline, yes),
-        Command::Remove { node, force, skip_offline, dry_run } => {
-            with(force, skip_offline, dry_run, |command| command.remove_and_clean_up(&node)).map(|_| {
-                if !dry_run {
-                    println!("{node} is no longer a node of this cluster.");
-                }
-            })
-        }
+        Command::Remove { node, force, skip_offline, dry_run } => remove(&node, force, skip_offline, dry_run),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
@@ -167,6 +163,28 @@ fn join(invitation: &str, how: &How, skip_offline: bool, yes: bool) -> cluster::
     let identity = Identity::load(&places)?;
     println!("{} has joined. The nodes are: {}.", identity.name, host::facts::nodes(&places).join(", "));
     welcome(&places)
+}
+
+fn remove(node: &str, force: bool, skip_offline: bool, dry_run: bool) -> cluster::Result<()> {
+    // a host can also be removed while no daemon runs here
+    let now = Session::open(None).and_then(|mut session| Snapshot::of(&mut session));
+    let at_risk = now.map(|it| it.survey.only_known_on(node).join(", ")).unwrap_or_default();
+    if !at_risk.is_empty() {
+        eprintln!(
+            "Warning: no other node is known to have all data of {}. Bring another copy up to date first ('systole status' shows what it \
+             needs). Otherwise keep the disks of {node}: the service may stay down until that host has joined again.",
+            commands::plain(&at_risk)
+        );
+        let asks = !force && !dry_run && std::io::stdin().is_terminal() && std::io::stderr().is_terminal();
+        if asks && !commands::hint::agrees("Continue?") {
+            return Err(Failure::Other("nothing was changed".to_owned()));
+        }
+    }
+    with(force, skip_offline, dry_run, |command| command.remove_and_clean_up(node))?;
+    if !dry_run {
+        println!("{node} is no longer a node of this cluster.");
+    }
+    Ok(())
 }
 
 /// Every user can read the words of a running command. So this one goes on as another, which reads the invitation from
