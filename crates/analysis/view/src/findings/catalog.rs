@@ -135,5 +135,6 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     ),
     (81, &[Warning], "A restore of a replicated database may follow a timeline that was begun by hand."),
     (82, &[Warning], "The address of a replicated database is in another service's group, and is stopped."),
+    (83, &[Warning], "The address of a replicated database is in a group with another service."),
     (90, &[Warning], "A file system of the cluster has used 90 % of its space or inodes."),
 ];

@@ -8,6 +8,7 @@ mod client_links;
 mod configuration;
 mod directories;
 pub mod fencing;
+mod grouped_addresses;
 mod guards;
 mod hosts;
 mod leftovers;
@@ -174,6 +175,7 @@ pub fn all(cluster: Cluster<'_>, live: Option<&api::Status>, local: &Local) -> V
         found.extend(check_interval::offers(cluster.configuration));
         found.extend(check_scope::findings(cluster.configuration));
     }
+    found.extend(grouped_addresses::findings(cluster));
     for Finding { number, severity, .. } in &found {
         debug_assert!(
             FINDINGS.iter().any(|it| it.0 == *number && it.1.contains(severity)),

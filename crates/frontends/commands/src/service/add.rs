@@ -199,8 +199,12 @@ pub fn plan_with_members(
 
 fn taken_address(configuration: &Configuration, owner: xml::NodeId, wanted: &Answers) -> Problem {
     let (address, id, other) = (wanted.get("ip"), wanted.get("id"), configuration.id(owner));
+    let mut option = String::new();
     // in a group, a failure of the service would move the primary, and its stop would cut off the database's clients
     let commands = if Services::of(configuration).find(other).is_some_and(|it| it.is_database()) {
+        // on another node, a service that binds the address would fail before it has its constraints
+        let holder = Outlook::current(&configuration.document).ok().and_then(|it| it.active_on(other).pop());
+        option = holder.map(|it| format!(" and with '--node {it}'")).unwrap_or_default();
         format!(
             "'pcs constraint colocation add {id} with {other} INFINITY influence=false' and \
              'pcs constraint order {other} then {id}'"
@@ -212,7 +216,7 @@ fn taken_address(configuration: &Configuration, owner: xml::NodeId, wanted: &Ans
         format!("'systole resource group add {group} {id}'")
     };
     refusal(format!(
-        "{address} is the address of the resource {other}: to share it, add the service without an address, and run {commands}"
+        "{address} is the address of the resource {other}: to share it, add the service without an address{option}, and run {commands}"
     ))
 }
 

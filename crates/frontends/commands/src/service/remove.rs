@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use change::Configuration;
-use change::services::Services;
+use change::services::{Kind, Service, Services, ids};
 use view::removal::{self, Progress, cannot_stop};
 
 use super::refusal;
@@ -11,12 +11,38 @@ use crate::steps::Steps;
 use crate::watch::Watch;
 use crate::{Problem, clock, copies, service_guard};
 
-/// The service with its sockets and further units, and its address and gateway unless other members of the group remain.
+/// The service with its sockets and further units, and its addresses and gateway unless something else needs them.
 pub fn resources_of(configuration: &Configuration, service: xml::NodeId) -> Vec<String> {
     let id = configuration.id(service);
     let services = Services::of(configuration);
-    let all = services.find(id).map_or_else(|| vec![id], |it| it.removed_with(id));
+    let Some(service) = services.find(id) else { return vec![id.to_owned()] };
+    let mut all = service.removed_with(id);
+    let is_lent = |address: &str| {
+        // the address that was added with it goes with it
+        address != id
+            && ids::name_of_address(address) != Some(id)
+            && serves_another(configuration, &services, service, address)
+    };
+    let kept =
+        Vec::from_iter(service.addresses().map(|it| &*it.id).filter(|it| all.contains(it) && is_lent(it)));
+    if !kept.is_empty() {
+        all.retain(|it| !kept.contains(it) && service.part(it).is_none_or(|it| it.kind != Kind::Gateway));
+    }
     all.into_iter().map(str::to_owned).collect()
+}
+
+/// Whether an address in this service is named after a resource of another service, or is colocated with one.
+fn serves_another(configuration: &Configuration, services: &Services, own: &Service, address: &str) -> bool {
+    let is_other = |id: &str| services.find(id).is_some_and(|it| it.top != own.top);
+    let is_shared = |colocation: xml::Element<'_>| {
+        let ids = colocation.descendants().filter(|it| it.name() == "resource_ref").map(|it| it.attr("id"));
+        let ids = Vec::from_iter(ids.chain([colocation.attr("rsc"), colocation.attr("with-rsc")]).flatten());
+        let is_apart = colocation.attr("score").is_some_and(|it| it.starts_with('-'));
+        !is_apart && ids.contains(&address) && ids.into_iter().any(is_other)
+    };
+    let all = configuration.document.root_element().descendants();
+    ids::name_of_address(address).is_some_and(is_other)
+        || all.filter(|it| it.name() == "rsc_colocation").any(is_shared)
 }
 
 /// What an edit removes.

@@ -159,6 +159,64 @@ fn a_removal_takes_what_belongs_to_the_service_alone() {
     assert_eq!(removed(&configuration, "b"), "b a-address");
 }
 
+#[test]
+fn a_removal_keeps_an_address_that_another_service_needs() {
+    let database = "primitive db ocf:systole:postgresql; clone db-clone db meta promotable=true";
+    let follows = "colocation with-db inf: ADDRESS db-clone:Promoted";
+    let other = "primitive other DUMMY";
+    for (address, group, more, stays) in [
+        // release 0.6.0 advised this group
+        ("db-address", "db-address-group", &*format!("{database}; {follows}"), true),
+        ("db-address", "app-group", database, true),
+        ("vip", "app-group", &format!("{database}; {follows}"), true),
+        ("vip", "app-group", &format!("{other}; colocation c inf: other vip"), true),
+        (
+            "vip",
+            "app-group",
+            &format!("{other}; primitive third DUMMY; colocation c inf: other third vip"),
+            true,
+        ),
+        ("vip", "app-group", &format!("{other}; colocation c -inf: other vip"), false),
+        ("app-address", "app-group", &format!("{database}; {follows}"), false),
+        ("gone-address", "gone-group", database, false),
+    ] {
+        let text = format!(
+            "primitive ADDRESS IPaddr2 params ip=192.0.2.3; primitive app DUMMY; group {group} ADDRESS app; {more}"
+        );
+        let saved = cluster(&[&text.replace("ADDRESS", address)]);
+        let configuration = Configuration::new(xml::Document::parse(&saved.run("cat cib.xml").out).unwrap());
+        let removed =
+            commands::service::remove::resources_of(&configuration, configuration.resource("app").unwrap());
+        assert_eq!(removed, if stays { vec!["app"] } else { vec!["app", address] }, "{text}");
+    }
+}
+
+#[test]
+fn doctor_prints_the_commands_that_take_the_address_of_a_database_out_of_a_group() {
+    let fixes = |saved: &Saved| {
+        let all = json_of(saved, "systole doctor --json");
+        let found = all.as_array().unwrap().iter().filter(|it| it["number"] == 83);
+        Vec::from_iter(found.map(|it| it["command"].as_str().unwrap().to_owned()))
+    };
+    for (members, user) in [("app", "app"), ("app worker", "shared")] {
+        let saved = cluster(&[
+            DATABASE,
+            "primitive app DUMMY; primitive worker DUMMY",
+            &format!("group shared db-ip {members}"),
+        ]);
+        let [fix] = &fixes(&saved)[..] else { panic!("{members}") };
+        says(&saved.run(&format!("set -e; {fix}")), 0, "");
+        assert_eq!(fixes(&saved), [""; 0]);
+        let services = change::services::Services::of(&Configuration::new(
+            xml::Document::parse(&saved.run("cat cib.xml").out).unwrap(),
+        ));
+        assert_eq!(services.name("db-ip"), "db");
+        says(&saved.run("pcs constraint colocation"), 0, &format!("{user} with db-ip"));
+    }
+    let own = "primitive ip IPaddr2 params ip=192.0.2.9; primitive app DUMMY; group site ip app; colocation c inf: ip db-clone:Promoted";
+    assert_eq!(fixes(&cluster(&[DATABASE, own])), [""; 0]);
+}
+
 /// A live cluster with the group `site`, the resource `report` that depends on it, and an unrelated clone.
 fn live() -> Host {
     let host = Host::start(CONFIGURATION);
