@@ -142,7 +142,7 @@ fn a_removal_takes_what_belongs_to_the_service_alone() {
     let saved = cluster(&[SHOP, BY_HAND, second]);
     let mut configuration = Configuration::new(xml::Document::parse(&saved.run("cat cib.xml").out).unwrap());
     let removed = |configuration: &Configuration, id: &str| {
-        change::services::Services::of(configuration).find(id).unwrap().removed_with(id).join(" ")
+        commands::service::remove::resources_of(configuration, configuration.resource(id).unwrap()).join(" ")
     };
     for (id, expected) in [
         ("shop", "shop-socket worker shop vip pinger"),
@@ -159,36 +159,45 @@ fn a_removal_takes_what_belongs_to_the_service_alone() {
     assert_eq!(removed(&configuration, "b"), "b a-address");
 }
 
+/// What `service remove ID` deletes in this configuration.
+fn removed(text: &str, id: &str) -> String {
+    let configuration =
+        Configuration::new(xml::Document::parse(&cluster(&[text]).run("cat cib.xml").out).unwrap());
+    commands::service::remove::resources_of(&configuration, configuration.resource(id).unwrap()).join(" ")
+}
+
 #[test]
-fn a_removal_keeps_an_address_that_another_service_needs() {
-    let database = "primitive db ocf:systole:postgresql; clone db-clone db meta promotable=true";
-    let follows = "colocation with-db inf: ADDRESS db-clone:Promoted";
-    let other = "primitive other DUMMY";
-    for (address, group, more, stays) in [
+fn a_removal_keeps_the_addresses_that_were_not_added_with_the_service() {
+    let database = "primitive db ocf:systole:postgresql; clone db-clone db meta promotable=true; \
+        colocation with-db inf: db-address db-clone:Promoted";
+    for (group, addresses, more, expected) in [
+        ("app-group", "app-address app-address2", "", "app app-address app-address2"),
         // release 0.6.0 advised this group
-        ("db-address", "db-address-group", &*format!("{database}; {follows}"), true),
-        ("db-address", "app-group", database, true),
-        ("vip", "app-group", &format!("{database}; {follows}"), true),
-        ("vip", "app-group", &format!("{other}; colocation c inf: other vip"), true),
-        (
-            "vip",
-            "app-group",
-            &format!("{other}; primitive third DUMMY; colocation c inf: other third vip"),
-            true,
-        ),
-        ("vip", "app-group", &format!("{other}; colocation c -inf: other vip"), false),
-        ("app-address", "app-group", &format!("{database}; {follows}"), false),
-        ("gone-address", "gone-group", database, false),
+        ("db-address-group", "db-address", database, "app"),
+        ("app-group", "db-address", database, "app"),
+        ("db-group", "db-address", database, "app"),
+        ("app-group", "gone-address", "", "app"),
+        ("app-group", "vip", "", "app"),
+        ("app-group", "vip", "location link vip rule 50000: not_defined systole-link-vip", "app"),
+        ("app-group", "app-address vip", "", "app"),
     ] {
-        let text = format!(
-            "primitive ADDRESS IPaddr2 params ip=192.0.2.3; primitive app DUMMY; group {group} ADDRESS app; {more}"
-        );
-        let saved = cluster(&[&text.replace("ADDRESS", address)]);
-        let configuration = Configuration::new(xml::Document::parse(&saved.run("cat cib.xml").out).unwrap());
-        let removed =
-            commands::service::remove::resources_of(&configuration, configuration.resource("app").unwrap());
-        assert_eq!(removed, if stays { vec!["app"] } else { vec!["app", address] }, "{text}");
+        let address = |id: &str| format!("primitive {id} IPaddr2 params ip=192.0.2.{}; ", id.len());
+        let primitives = String::from_iter(addresses.split(' ').map(address));
+        let text = format!("{primitives}primitive app DUMMY; group {group} {addresses} app; {more}");
+        assert_eq!(removed(&text, "app"), expected, "{text}");
     }
+    let addresses = "primitive vip IPaddr2 params ip=192.0.2.1; primitive vip2 IPaddr2 params ip=192.0.2.2; group vip-group vip vip2";
+    assert_eq!(removed(addresses, "vip"), "vip");
+}
+
+#[test]
+fn a_removal_keeps_a_gateway_that_another_service_follows() {
+    let text = format!(
+        "{SHOP}; primitive solo DUMMY; location reach solo rule -inf: not_defined systole-gateway-shop-address"
+    );
+    let text = text.replace("vip", "shop-address");
+    assert_eq!(removed(&text, "shop"), "shop-socket worker shop shop-address");
+    assert_eq!(removed(&text, "shop-group"), "shop-group");
 }
 
 #[test]
