@@ -88,7 +88,9 @@ impl Address {
         new: service::Address,
     ) -> Result<bool, Problem> {
         let client = watch.session.client()?;
-        let Some(change) = Readdress::plan(client, &configuration, service, new).map_err(unchanged)? else {
+        let Some(change) =
+            Readdress::plan(client, &configuration, service, &self.name, new).map_err(unchanged)?
+        else {
             println!("Nothing to do: {} has this address already.", service.name);
             return Ok(false);
         };

@@ -26,24 +26,28 @@ pub struct Readdress {
     pub warnings: Vec<String>,
 }
 
-/// The resource that has this address already, or else the first of its IP version. Those of `service add` come first.
-fn replaced(service: &Service, new: IpAddr) -> Option<(&Part, IpAddr)> {
-    let local = service.addresses().filter(|it| matches!(&*it.agent, "IPaddr2" | "IPaddr"));
+/// The address whose id the user has typed. Otherwise the resource that has this address already, or else the first of its IP version.
+/// Those of `service add` come first.
+fn replaced<'s>(service: &'s Service, typed: &str, new: IpAddr) -> Option<(&'s Part, IpAddr)> {
+    let is_named = service.addresses().any(|it| it.id == typed);
+    let meant = service.addresses().filter(|it| !is_named || it.id == typed);
+    let local = meant.filter(|it| matches!(&*it.agent, "IPaddr2" | "IPaddr"));
     local.filter_map(|it| Some((it, ip_of(it)?))).min_by_key(|(part, old)| {
         (*old != new, old.is_ipv4() != new.is_ipv4(), ids::name_of_address(&part.id).is_none())
     })
 }
 
 impl Readdress {
-    /// `None` if the service has this address already.
+    /// `typed` is the id by which the user has named the service. `None` if the service has this address already.
     pub fn plan(
         client: &mut Client,
         configuration: &Configuration,
         service: &Service,
+        typed: &str,
         new: Address,
     ) -> Result<Option<Readdress>, Problem> {
         check_plain(configuration, service)?;
-        let (part, old) = replaced(service, new.ip).ok_or_else(|| {
+        let (part, old) = replaced(service, typed, new.ip).ok_or_else(|| {
             let name = &service.name;
             refusal(format!(
                 "{name} has no address to replace: 'systole service address {name} --add {}' adds one",
@@ -121,5 +125,39 @@ impl Readdress {
         });
         steps.ask_first();
         steps
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use change::services::Kind;
+
+    use super::*;
+
+    #[test]
+    fn an_address_that_is_named_is_the_one_that_is_replaced() {
+        let part = |(id, ip): (&str, &str)| Part {
+            id: id.to_owned(),
+            top: "shop-group".to_owned(),
+            kind: Kind::Address,
+            agent: "IPaddr2".to_owned(),
+            value: Some(ip.to_owned()),
+            owner: None,
+        };
+        let parts = [("vip", "192.0.2.1"), ("shop-address", "192.0.2.2"), ("vip6", "2001:db8::1")].map(part);
+        let service = Service { name: "shop".to_owned(), top: "shop-group".to_owned(), parts: parts.into() };
+        for (typed, new, expected) in [
+            ("shop", "192.0.2.9", "shop-address"),
+            ("shop-group", "2001:db8::9", "vip6"),
+            ("vip", "192.0.2.9", "vip"),
+            ("vip", "192.0.2.2", "vip"),
+            ("vip6", "192.0.2.9", "vip6"),
+        ] {
+            assert_eq!(
+                replaced(&service, typed, new.parse().unwrap()).unwrap().0.id,
+                expected,
+                "{typed} {new}"
+            );
+        }
     }
 }
