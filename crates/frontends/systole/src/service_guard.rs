@@ -167,7 +167,10 @@ fn check(watch: &mut Watch<'_>, arguments: &SetCheck) -> Result<(), Problem> {
     let edit = |configuration: &mut Configuration| {
         set_meta(configuration, unit, CHECK, &value)?;
         if !arguments.remove {
-            check_scope::widen(configuration, &unit.resource);
+            // a deployment that repeats its command must not make a hang restart more units
+            if unit.check.as_ref() != Some(&value) {
+                check_scope::widen(configuration, &unit.resource);
+            }
         } else if units_of(configuration, &unit.resource)?[0].check.is_some() {
             return Err(refusal(format!(
                 "{name} inherits {CHECK} from its group, clone, template or the defaults: remove it there"
