@@ -12,7 +12,7 @@ use commands::{Problem, Session, exit};
 use postgresql_types::jobs::{Job, Replaces};
 use postgresql_types::{Database, size};
 
-use super::address::{is_left, take_over};
+use super::address::{is_left, take_over, warn_of_others};
 use super::survey::Survey;
 use super::{find, hosts, progress, refusal, unchanged};
 use crate::preconditions::{of_cluster, refuse};
@@ -199,6 +199,9 @@ impl Add {
             prefix: self.address()?.1.or(prefix?),
             is_symmetric: change::client_link::can_follow(configuration),
         });
+        if has_address {
+            warn_of_others(configuration, name, &first);
+        }
         let changes = if has_address { take_over(configuration, name, changes) } else { changes };
         let mut after = configuration.clone();
         apply(&mut after, &changes)?;

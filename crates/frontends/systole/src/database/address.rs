@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use change::services::{address_parameter, ids};
+use change::services::{Services, address_parameter, ids};
 use change::{Change, Configuration};
 
 /// Whether the address resource of the database `name` is there already, by itself, and has this address and prefix.
@@ -24,16 +24,38 @@ pub fn take_over(configuration: &Configuration, name: &str, mut changes: Vec<Cha
         Change::AddNetworkRule { .. } => !has_rule,
         _ => true,
     });
-    let all = configuration.section("constraints").map(|it| configuration.children(it)).unwrap_or_default();
-    let binds = |it: &xml::NodeId| {
-        configuration.attribute(*it, "rsc") == id
-            && configuration.attribute(*it, "resource-discovery") == "exclusive"
-    };
-    let ids = Vec::from_iter(all.into_iter().filter(binds).map(|it| configuration.id(it).to_owned()));
+    let ids = Vec::from_iter(bindings(configuration, &id).map(|it| configuration.id(it).to_owned()));
     let unbind = (!ids.is_empty()).then_some(Change::DeleteConstraints { ids });
     unbind
         .into_iter()
         .chain(changes)
         .chain([Change::SetEnabled { resources: vec![id], enabled: true }])
         .collect()
+}
+
+/// The constraints that allow a resource only on their nodes.
+fn bindings(configuration: &Configuration, id: &str) -> impl Iterator<Item = xml::NodeId> {
+    let all = configuration.section("constraints").map(|it| configuration.children(it)).unwrap_or_default();
+    all.into_iter().filter(move |it| {
+        configuration.attribute(*it, "rsc") == id
+            && configuration.attribute(*it, "resource-discovery") == "exclusive"
+    })
+}
+
+/// Warns of the further addresses that the removal may have left on `node`. After a switchover, they would lead to a standby.
+pub fn warn_of_others(configuration: &Configuration, name: &str, node: &str) {
+    let services = Services::of(configuration);
+    let addresses = services.iter().filter(|it| it.addresses().count() == it.parts.len());
+    for id in addresses.map(|it| &it.top).filter(|it| **it != ids::address(name, 1)) {
+        if let [only] = Vec::from_iter(bindings(configuration, id))[..]
+            && configuration.attribute(only, "node") == node
+        {
+            eprintln!(
+                "Warning: {id} stays on {node}, also when the primary moves. If clients reach {name} there, afterwards run:\n  \
+                 pcs constraint delete {}; pcs constraint colocation add {id} with Promoted {}",
+                configuration.id(only),
+                ids::clone(name)
+            );
+        }
+    }
 }
