@@ -6,7 +6,7 @@ use cib::value::Role;
 use scheduler::model::{Id, ResourceId};
 use scheduler::state::{launcher_of_node, operations};
 
-use super::replication::{Kind, Member, Replication};
+use super::replication::{Condition, Kind, Member, Replication};
 use super::service::{self, Service};
 use super::subjects::Subjects;
 use crate::status::monitor::FailCount;
@@ -60,7 +60,12 @@ impl Survey {
 
     /// The replicated databases and disks that have a copy on this node, and no running copy elsewhere that is known to be current.
     pub fn only_known_on(&self, node: &str) -> Vec<&str> {
-        let is_current = |it: &Member| it.node != node && it.role.is_some() && it.in_sync == Some(true);
+        // a promotion score is not enough: DRBD's agent gives one to a copy that is merely consistent
+        let is_current = |it: &Member| {
+            it.node != node
+                && (it.condition == Condition::Current
+                    || it.is_primary() && it.condition == Condition::Unknown)
+        };
         let all = self.services.iter().filter_map(|it| it.service.replication.as_ref());
         all.filter(|it| {
             it.kind != Kind::Other && it.member(node).is_some() && !it.members.iter().any(is_current)

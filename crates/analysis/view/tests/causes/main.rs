@@ -8,6 +8,7 @@
 mod addresses;
 mod cases;
 mod cluster;
+mod copies;
 mod health;
 mod hosts;
 mod problems;
