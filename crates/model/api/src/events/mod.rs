@@ -4,6 +4,7 @@
 
 mod decode;
 mod details;
+pub(crate) mod entry;
 mod sentences;
 #[cfg(test)]
 mod tests;
