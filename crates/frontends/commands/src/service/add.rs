@@ -154,6 +154,16 @@ pub fn plan_with_members(
         plan.watch_gateway(configuration, existing.is_some(), wanted.get("gateway"))?;
     }
     if let Some(existing) = existing {
+        if let Some((chosen, actual)) = node.as_ref().zip(running.first())
+            && !running.contains(chosen)
+            && !members.is_empty()
+        {
+            return Err(refusal(format!(
+                "{0} runs on {actual}, so its new units would run there too, and their copies on {chosen} would be stopped: first run \
+                 'systole service move {0} {chosen}', or omit --node",
+                plan.id
+            )));
+        }
         plan.include(configuration, existing, &survey, &members, has_check)?;
         plan.resume_takeover(configuration, &survey, &members);
         return plan.update(configuration, existing);
