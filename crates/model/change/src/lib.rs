@@ -33,6 +33,7 @@ pub mod resources;
 pub mod restart;
 mod review;
 pub mod service_check;
+pub mod service_removal;
 pub mod services;
 pub mod sets;
 pub mod undo;

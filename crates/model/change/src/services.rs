@@ -3,6 +3,9 @@
 //! Each outermost resource is a service, with two exceptions: the addresses that follow a replicated database belong to that
 //! database, and the ping of a gateway belongs to the service whose address follows it. Agents, constraints and `service-part-of`
 //! decide that, so a renamed resource stays in its service. The [ids] that the commands choose are only a fallback.
+//!
+//! An address of a database can be in the group of another service. It is then a part of that group, because it starts and stops with
+//! it, but it remains one of the [addresses](Service::addresses) of the database alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -97,6 +100,8 @@ pub struct Part {
     pub value: Option<String>,
     /// The member that this socket or further unit was added with, and is removed with.
     pub owner: Option<String>,
+    /// The database that this address belongs to, although it is in the group of another service.
+    pub database: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,6 +112,8 @@ pub struct Service {
     pub top: String,
     /// Those of [`Service::top`] in the order of their start, and then the others.
     pub parts: Vec<Part>,
+    /// The addresses of this database that are parts of other services.
+    pub grouped_addresses: Vec<Part>,
 }
 
 impl Service {
@@ -118,8 +125,9 @@ impl Service {
         self.parts.iter().filter(move |it| it.kind == kind)
     }
 
+    /// The addresses that belong to it, and that a command may therefore change for it.
     pub fn addresses(&self) -> impl Iterator<Item = &Part> {
-        self.parts_of(Kind::Address)
+        self.parts_of(Kind::Address).filter(|it| it.database.is_none()).chain(&self.grouped_addresses)
     }
 
     pub fn is_database(&self) -> bool {
@@ -165,24 +173,6 @@ impl Service {
         };
         self.parts.iter().filter(is_meant).collect()
     }
-
-    /// The ids of the resources that `systole service remove ID` deletes. The addresses stay while another member needs them. So
-    /// does an address in a group that was made by hand, unless the group itself is named.
-    pub fn removed_with<'s>(&'s self, id: &'s str) -> Vec<&'s str> {
-        let mut all = Vec::from_iter(self.added_with(id).into_iter().map(|it| &*it.id).chain([id]));
-        let is_spare = |it: &Part| {
-            it.kind == Kind::Address && (id == self.name || ids::name_of_address(&it.id).is_some())
-        };
-        let rest = self.parts.iter().filter(|it| it.top == self.top && !all.contains(&&*it.id));
-        let rest = Vec::from_iter(rest);
-        if id == self.top
-            || self.part(id).is_some_and(|it| it.top == self.top) && rest.iter().all(|it| is_spare(it))
-        {
-            all.extend(rest.iter().filter(|_| id != self.top).map(|it| &*it.id));
-            all.extend(self.parts_of(Kind::Gateway).map(|it| &*it.id));
-        }
-        all
-    }
 }
 
 /// All services of a configuration. Fence devices and the connections to remote nodes are not services.
@@ -215,7 +205,12 @@ impl Services {
                 .for_each(|it| it.kind = Kind::Server);
             let name = block.name();
             block.find_owners(&name);
-            services.all.push(Service { name, top: block.id.clone(), parts: Vec::new() });
+            services.all.push(Service {
+                name,
+                top: block.id.clone(),
+                parts: Vec::new(),
+                grouped_addresses: Vec::new(),
+            });
             services.add(services.all.len() - 1, block);
         }
         // a gateway may belong to an address that joins a database
@@ -224,7 +219,32 @@ impl Services {
         for block in addresses.into_iter().chain(gateways) {
             services.add(services.positions[&joins[&block.id]], block);
         }
+        services.find_grouped_addresses(configuration);
         services
+    }
+
+    fn find_grouped_addresses(&mut self, configuration: &config::Configuration) {
+        let followed = BTreeMap::from_iter(with_primary(configuration));
+        let mut found = Vec::new();
+        for service in self.iter().filter(|it| !it.is_database()) {
+            for address in service.parts_of(Kind::Address) {
+                let name = ids::name_of_address(&address.id);
+                // a service may follow the primary with an address of its own, so a colocation alone counts only if the database has none
+                let is_own = name.is_some_and(|it| service.part(it).is_some());
+                let database = |id: &str| self.find(id).filter(|it| it.is_database());
+                let primary = followed.get(&*address.id).and_then(|it| database(it));
+                let unserved = primary.filter(|it| !is_own && it.addresses().next().is_none());
+                let owner = name.and_then(database).or(unserved);
+                found.extend(owner.map(|it| (address.id.clone(), it.name.clone())));
+            }
+        }
+        for (id, database) in found {
+            let parts = &mut self.all[self.positions[&id]].parts;
+            let Some(address) = parts.iter_mut().find(|it| it.id == id) else { continue };
+            address.database = Some(database.clone());
+            let address = address.clone();
+            self.all[self.positions[&database]].grouped_addresses.push(address);
+        }
     }
 
     fn add(&mut self, position: usize, block: Outermost) {
@@ -300,7 +320,15 @@ impl Outermost {
 
     fn collect(&mut self, configuration: &config::Configuration, resource: &Resource) {
         let (id, top) = (resource.id.to_string(), self.id.clone());
-        let mut part = Part { id, top, kind: Kind::Server, agent: String::new(), value: None, owner: None };
+        let mut part = Part {
+            id,
+            top,
+            kind: Kind::Server,
+            agent: String::new(),
+            value: None,
+            owner: None,
+            database: None,
+        };
         let members = match &resource.kind {
             ResourceKind::Group(members) => &members[..],
             ResourceKind::Clone(member) => member.as_deref().map(std::slice::from_ref).unwrap_or_default(),
@@ -381,20 +409,24 @@ impl Outermost {
     }
 }
 
+/// Each resource that has to run with the promoted instance of another one, and that one.
+pub fn with_primary(configuration: &config::Configuration) -> impl Iterator<Item = (&str, &str)> {
+    configuration.constraints.iter().filter_map(|constraint| {
+        let Constraint::Colocation(it) = constraint else { return None };
+        let is_with_primary = matches!(it.with_rsc_role.as_deref(), Some("Promoted" | "Master"))
+            && matches!(it.score, Some(ScoreText::Number(score)) if score.is_infinite());
+        it.rsc.as_deref().zip(it.with_rsc.as_deref()).filter(|_| is_with_primary)
+    })
+}
+
 /// By the id of an outermost resource that is not a service itself: the id of a resource whose service it joins.
 fn joins(configuration: &config::Configuration, blocks: &[Outermost]) -> BTreeMap<String, String> {
     let by_id = BTreeMap::from_iter(blocks.iter().flat_map(|it| it.ids.iter().map(move |id| (&**id, it))));
     let database = |id: &str| by_id.get(id).and_then(|it| it.database());
     let is_address = |it: &&Outermost| it.has_only(Kind::Address) && !it.is_clone;
     let mut joins = BTreeMap::new();
-    for constraint in &configuration.constraints {
-        let Constraint::Colocation(it) = constraint else { continue };
-        let is_with_primary = matches!(it.with_rsc_role.as_deref(), Some("Promoted" | "Master"))
-            && matches!(it.score, Some(ScoreText::Number(score)) if score.is_infinite());
-        let address = it.rsc.as_deref().and_then(|id| by_id.get(id).copied()).filter(is_address);
-        if let Some((address, database)) =
-            address.zip(it.with_rsc.as_deref().and_then(database)).filter(|_| is_with_primary)
-        {
+    for (id, clone) in with_primary(configuration) {
+        if let Some((address, database)) = by_id.get(id).copied().filter(is_address).zip(database(clone)) {
             joins.entry(address.id.clone()).or_insert_with(|| database.id.clone());
         }
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use change::services::{Services, address_parameter, ids};
+use change::services::{Services, address_parameter};
 use cib::value::Role;
 use scheduler::model::{Model, ResourceId};
 use scheduler::state::parameters;
@@ -47,9 +47,9 @@ pub(super) fn all(model: &mut Model<'_>) -> BTreeMap<String, BTreeSet<String>> {
 /// then no longer includes that of the address.
 pub(super) fn stopped_elsewhere(services: &[Service], named: &Services) -> Vec<Finding> {
     let of_address = |address: &Service| {
-        let name = ids::name_of_address(&address.id)?;
+        let group = named.find(&address.id)?;
+        let (owner, name) = (&group.name, group.part(&address.id)?.database.as_deref()?);
         let database = services.iter().find(|it| it.id == name && it.is_up())?.database.as_ref()?;
-        let owner = &named.find(&address.id).filter(|it| it.name != name)?.name;
         let fix = match address.state {
             State::Disabled => format!(
                 "run 'systole service start {owner}'. To stop only another member of that group, use 'pcs resource disable'"

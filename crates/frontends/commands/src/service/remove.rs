@@ -3,49 +3,12 @@
 use std::cell::RefCell;
 
 use change::Configuration;
-use change::client_link::{self, NetworkRule};
-use change::services::{Kind, Services, ids};
-use cib::client_link::LINK_PREFIX;
 use view::removal::{self, Progress, cannot_stop};
 
 use super::refusal;
 use crate::steps::Steps;
 use crate::watch::Watch;
 use crate::{Problem, clock, copies, service_guard};
-
-/// The service with what was added with it. Its addresses go only if they all were, and its gateway only if nothing else follows it.
-pub fn resources_of(configuration: &Configuration, service: xml::NodeId) -> Vec<String> {
-    let id = configuration.id(service);
-    let typed = cib::Cib::without_status(&configuration.document).configuration;
-    let (services, rules) = (Services::of_typed(&typed), client_link::rules(&typed));
-    let Some(service) = services.find(id) else { return vec![id.to_owned()] };
-    let kind = |part: &str| service.part(part).filter(|_| part != id).map(|it| it.kind);
-    let mut all = service.removed_with(id);
-    // the last member of a group takes the addresses that were added with the first
-    let founder = ids::name_of_group(&service.top).filter(|it| !configuration.defines(it));
-    let is_own =
-        |address: &str| added_with(&rules, address).is_some_and(|it| it == id || Some(it) == founder);
-    if all.iter().any(|it| kind(it) == Some(Kind::Address) && !is_own(it)) {
-        all.retain(|it| !matches!(kind(it), Some(Kind::Address | Kind::Gateway)));
-    }
-    let is_of_other = |rule: &&NetworkRule| {
-        let resource = configuration.by_id(&rule.constraint).map(|it| configuration.attribute(it, "rsc"));
-        resource.and_then(|it| services.find(it)).is_none_or(|it| it.top != service.top)
-    };
-    let followed = Vec::from_iter(rules.iter().filter(is_of_other).map(|it| &it.attribute));
-    let attribute = |ping: &str| configuration.parameter(configuration.resource(ping)?, "name");
-    all.retain(|it| {
-        kind(it) != Some(Kind::Gateway) || attribute(it).is_none_or(|it| !followed.contains(&&it))
-    });
-    all.into_iter().map(str::to_owned).collect()
-}
-
-/// The service for which a command has added this address. After a rename, the attribute of its link still has the old id.
-fn added_with<'a>(rules: &'a [NetworkRule], address: &'a str) -> Option<&'a str> {
-    let rules = rules.iter().filter(|it| it.address == address);
-    let old_ids = rules.filter_map(|it| it.attribute.strip_prefix(LINK_PREFIX));
-    old_ids.chain([address]).find_map(ids::name_of_address)
-}
 
 /// What an edit removes.
 pub struct Removal {

@@ -183,7 +183,9 @@ impl Remove {
     fn edit(&self, configuration: &mut Configuration, clone: &str) -> Result<(), Problem> {
         let services = Services::of(configuration);
         let parts = services.find(clone).into_iter().flat_map(|it| it.addresses());
-        let mut addresses = Vec::from_iter(parts.map(|it| &*it.top));
+        // of another service's group, only the address is bound
+        let mut addresses =
+            Vec::from_iter(parts.map(|it| if it.database.is_some() { &*it.id } else { &it.top }));
         addresses.dedup();
         let all =
             configuration.section("constraints").map(|it| configuration.children(it)).unwrap_or_default();

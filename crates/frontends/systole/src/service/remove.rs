@@ -1,7 +1,7 @@
 //! `systole service remove`.
 
-use change::{Change, Configuration};
-use commands::service::remove::{Removal, resources_of};
+use change::{Change, Configuration, service_removal};
+use commands::service::remove::Removal;
 use commands::{Problem, Session};
 
 use super::manage::find;
@@ -26,7 +26,10 @@ impl Remove {
         let mut session = Session::open(None)?;
         let configuration = Configuration::new(session.cib()?);
         let change = Change::DeleteResources {
-            resources: resources_of(&configuration, find(&configuration, &self.name)?),
+            resources: service_removal::resources(
+                &configuration,
+                configuration.id(find(&configuration, &self.name)?),
+            ),
         };
         let edit = |it: &mut Configuration| Ok(change::apply(it, &change, false)?);
         let (removal, mut watch) =

@@ -142,7 +142,7 @@ fn a_removal_takes_what_belongs_to_the_service_alone() {
     let saved = cluster(&[SHOP, BY_HAND, second]);
     let mut configuration = Configuration::new(xml::Document::parse(&saved.run("cat cib.xml").out).unwrap());
     let removed = |configuration: &Configuration, id: &str| {
-        commands::service::remove::resources_of(configuration, configuration.resource(id).unwrap()).join(" ")
+        change::service_removal::resources(configuration, id).join(" ")
     };
     for (id, expected) in [
         ("shop", "shop-socket worker shop vip pinger"),
@@ -163,7 +163,7 @@ fn a_removal_takes_what_belongs_to_the_service_alone() {
 fn removed(text: &str, id: &str) -> String {
     let configuration =
         Configuration::new(xml::Document::parse(&cluster(&[text]).run("cat cib.xml").out).unwrap());
-    commands::service::remove::resources_of(&configuration, configuration.resource(id).unwrap()).join(" ")
+    change::service_removal::resources(&configuration, id).join(" ")
 }
 
 #[test]
@@ -192,12 +192,37 @@ fn a_removal_keeps_the_addresses_that_were_not_added_with_the_service() {
 
 #[test]
 fn a_removal_keeps_a_gateway_that_another_service_follows() {
-    let text = format!(
-        "{SHOP}; primitive solo DUMMY; location reach solo rule -inf: not_defined systole-gateway-shop-address"
-    );
-    let text = text.replace("vip", "shop-address");
-    assert_eq!(removed(&text, "shop"), "shop-socket worker shop shop-address");
-    assert_eq!(removed(&text, "shop-group"), "shop-group");
+    for constraint in [
+        "location reach solo rule -inf: not_defined systole-gateway-shop-address",
+        "location reach solo rule systole-gateway-shop-address: defined online",
+        "order reach Mandatory: pingers solo",
+        "colocation reach inf: solo shop-group pingers",
+    ] {
+        let text = format!("{SHOP}; primitive solo DUMMY; {constraint}").replace("vip", "shop-address");
+        assert_eq!(removed(&text, "shop"), "shop-socket worker shop shop-address", "{constraint}");
+        assert_eq!(removed(&text, "shop-group"), "shop-group", "{constraint}");
+    }
+}
+
+#[test]
+fn an_address_in_the_group_of_another_service_remains_that_of_its_database() {
+    let app = "primitive app DUMMY; primitive app-address IPaddr2 params ip=192.0.2.9";
+    let unfinished_removal = DATABASE
+        .replace("db-ip", "db-address")
+        .replace("; colocation with-db inf: db-address db-clone:Promoted", "");
+    for (database, address) in [(DATABASE, "db-ip"), (&unfinished_removal, "db-address")] {
+        let text = format!(
+            "{database}; {app}; group shared {address} app-address app; colocation own inf: app-address db-clone:Promoted"
+        );
+        let saved = cluster(&[&text]);
+        let configuration = Configuration::new(xml::Document::parse(&saved.run("cat cib.xml").out).unwrap());
+        let services = change::services::Services::of(&configuration);
+        let addresses = |id: &str| Vec::from_iter(services.find(id).unwrap().addresses().map(|it| &*it.id));
+        assert_eq!((addresses("db"), addresses("app")), (vec![address], vec!["app-address"]));
+        assert_eq!(json_of(&saved, "systole database status --json")[0]["address"], "192.0.2.3");
+        assert_eq!(removed(&text, "shared"), "app-address app");
+        assert_eq!(removed(&text, address), address);
+    }
 }
 
 #[test]
@@ -207,23 +232,22 @@ fn doctor_prints_the_commands_that_take_the_address_of_a_database_out_of_a_group
         let found = all.as_array().unwrap().iter().filter(|it| it["number"] == 83);
         Vec::from_iter(found.map(|it| it["command"].as_str().unwrap().to_owned()))
     };
-    for (members, user) in [("app", "app"), ("app worker", "shared")] {
-        let saved = cluster(&[
-            DATABASE,
-            "primitive app DUMMY; primitive worker DUMMY",
-            &format!("group shared db-ip {members}"),
-        ]);
+    for members in ["app", "app worker"] {
+        let group =
+            format!("group shared db-ip {members} meta target-role=Stopped; location home shared 5: node1");
+        let saved = cluster(&[DATABASE, "primitive app DUMMY; primitive worker DUMMY", &group]);
         let [fix] = &fixes(&saved)[..] else { panic!("{members}") };
         says(&saved.run(&format!("set -e; {fix}")), 0, "");
         assert_eq!(fixes(&saved), [""; 0]);
-        let services = change::services::Services::of(&Configuration::new(
-            xml::Document::parse(&saved.run("cat cib.xml").out).unwrap(),
-        ));
-        assert_eq!(services.name("db-ip"), "db");
-        says(&saved.run("pcs constraint colocation"), 0, &format!("{user} with db-ip"));
+        says(&saved.run("systole service list | grep '^db '"), 0, "192.0.2.3");
+        says(&saved.run("pcs constraint colocation"), 0, "shared with db-ip");
+        says(&saved.run("crm_resource -r app --meta -g target-role"), 0, "Stopped");
+        says(&saved.run("systole crm configure show home"), 0, "location home shared");
     }
-    let own = "primitive ip IPaddr2 params ip=192.0.2.9; primitive app DUMMY; group site ip app; colocation c inf: ip db-clone:Promoted";
+    let own = "primitive app-address IPaddr2 params ip=192.0.2.9; primitive app DUMMY; group app-group app-address app; \
+        colocation c inf: app-address db-clone:Promoted";
     assert_eq!(fixes(&cluster(&[DATABASE, own])), [""; 0]);
+    assert_eq!(fixes(&cluster(&[DATABASE, &own.replace("app-address", "vip")])), [""; 0]);
 }
 
 /// A live cluster with the group `site`, the resource `report` that depends on it, and an unrelated clone.

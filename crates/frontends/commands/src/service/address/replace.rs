@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use change::Configuration;
 use change::service_check::{Check, Host};
-use change::services::{Part, Service, ids};
+use change::services::{Kind, Part, Service, ids};
 use change::unit_settings::CHECK;
 use client::Client;
 
@@ -29,7 +29,7 @@ pub struct Readdress {
 /// The address whose id the user has typed. Otherwise the resource that has this address already, or else the first of its IP version.
 /// Those of `service add` come first.
 fn replaced<'s>(service: &'s Service, typed: &str, new: IpAddr) -> Option<(&'s Part, IpAddr)> {
-    let is_named = service.addresses().any(|it| it.id == typed);
+    let is_named = service.parts_of(Kind::Address).any(|it| it.id == typed);
     let meant = service.addresses().filter(|it| !is_named || it.id == typed);
     let local = meant.filter(|it| matches!(&*it.agent, "IPaddr2" | "IPaddr"));
     local.filter_map(|it| Some((it, ip_of(it)?))).min_by_key(|(part, old)| {
@@ -130,8 +130,6 @@ impl Readdress {
 
 #[cfg(test)]
 mod tests {
-    use change::services::Kind;
-
     use super::*;
 
     #[test]
@@ -143,9 +141,21 @@ mod tests {
             agent: "IPaddr2".to_owned(),
             value: Some(ip.to_owned()),
             owner: None,
+            database: id.strip_prefix("db-").map(|_| "db".to_owned()),
         };
-        let parts = [("vip", "192.0.2.1"), ("shop-address", "192.0.2.2"), ("vip6", "2001:db8::1")].map(part);
-        let service = Service { name: "shop".to_owned(), top: "shop-group".to_owned(), parts: parts.into() };
+        let parts = [
+            ("db-address", "192.0.2.5"),
+            ("vip", "192.0.2.1"),
+            ("shop-address", "192.0.2.2"),
+            ("vip6", "2001:db8::1"),
+        ]
+        .map(part);
+        let service = Service {
+            name: "shop".to_owned(),
+            top: "shop-group".to_owned(),
+            parts: parts.into(),
+            grouped_addresses: Vec::new(),
+        };
         for (typed, new, expected) in [
             ("shop", "192.0.2.9", "shop-address"),
             ("shop-group", "2001:db8::9", "vip6"),
@@ -159,5 +169,6 @@ mod tests {
                 "{typed} {new}"
             );
         }
+        assert_eq!(replaced(&service, "db-address", "192.0.2.9".parse().unwrap()), None);
     }
 }
