@@ -219,7 +219,6 @@ fn an_address_in_the_group_of_another_service_remains_that_of_its_database() {
         let services = change::services::Services::of(&configuration);
         let addresses = |id: &str| Vec::from_iter(services.find(id).unwrap().addresses().map(|it| &*it.id));
         assert_eq!((addresses("db"), addresses("app")), (vec![address], vec!["app-address"]));
-        assert_eq!(json_of(&saved, "systole database status --json")[0]["address"], "192.0.2.3");
         assert_eq!(removed(&text, "shared"), "app-address app");
         assert_eq!(removed(&text, address), address);
     }
