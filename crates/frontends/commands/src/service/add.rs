@@ -209,9 +209,12 @@ pub fn plan_with_members(
 
 fn taken_address(configuration: &Configuration, owner: xml::NodeId, wanted: &Answers) -> Problem {
     let (address, id, other) = (wanted.get("ip"), wanted.get("id"), configuration.id(owner));
+    let services = Services::of(configuration);
+    let is_of_database =
+        services.iter().any(|it| it.is_database() && it.addresses().any(|it| it.id == other));
     let mut option = String::new();
     // in a group, a failure of the service would move the primary, and its stop would cut off the database's clients
-    let commands = if Services::of(configuration).find(other).is_some_and(|it| it.is_database()) {
+    let commands = if is_of_database {
         // on another node, a service that binds the address would fail before it has its constraints
         let holder = Outlook::current(&configuration.document).ok().and_then(|it| it.active_on(other).pop());
         option = holder.map(|it| format!(" and with '--node {it}'")).unwrap_or_default();
