@@ -1,5 +1,6 @@
 //! `systole service remove`.
 
+use change::services::with_primary;
 use change::{Change, Configuration, service_removal};
 use commands::service::remove::Removal;
 use commands::{Problem, Session};
@@ -25,13 +26,12 @@ impl Remove {
     pub(super) fn run(&self) -> Result<(), Problem> {
         let mut session = Session::open(None)?;
         let configuration = Configuration::new(session.cib()?);
-        let change = Change::DeleteResources {
-            resources: service_removal::resources(
-                &configuration,
-                configuration.id(find(&configuration, &self.name)?),
-            ),
+        let id = configuration.id(find(&configuration, &self.name)?);
+        let change = Change::DeleteResources { resources: service_removal::resources(&configuration, id) };
+        let edit = |it: &mut Configuration| {
+            change::apply(it, &change, false)?;
+            dissolve(it, id)
         };
-        let edit = |it: &mut Configuration| Ok(change::apply(it, &change, false)?);
         let (removal, mut watch) =
             (Removal::of(&configuration, edit)?, crate::steps::watch(&mut session, self.timeout));
         removal.carry_out(&mut watch, "systole", edit)?;
@@ -39,4 +39,16 @@ impl Remove {
         removal.leftovers(&mut watch).iter().for_each(|line| println!("{}", commands::plain(line)));
         Ok(())
     }
+}
+
+/// Dissolves a group that is left with the addresses of a database, so that a repeated command does not delete them. It stays if they
+/// follow the primary only through it.
+fn dissolve(configuration: &mut Configuration, id: &str) -> Result<(), Problem> {
+    let Some(group) = configuration.resource(id) else { return Ok(()) };
+    let typed = cib::Cib::without_status(&configuration.document).configuration;
+    let follows = |member: &xml::NodeId| with_primary(&typed).any(|it| it.0 == configuration.id(*member));
+    if configuration.primitives(group).iter().all(follows) {
+        change::apply(configuration, &Change::Ungroup { id: id.to_owned(), members: Vec::new() }, false)?;
+    }
+    Ok(())
 }
