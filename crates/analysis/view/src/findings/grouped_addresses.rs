@@ -1,16 +1,14 @@
 //! Names the addresses of replicated databases that are in the group of another service.
 
-use change::services::{Services, with_primary};
+use change::services::with_primary;
 
 use super::{Cluster, Finding, Severity};
 use crate::why::Remedy;
 
 /// Only an address with a colocation of its own would still follow the primary outside the group.
 pub(super) fn findings(cluster: Cluster<'_>) -> Vec<Finding> {
-    let configuration = &cluster.cib.configuration;
-    let services = Services::of_typed(configuration);
     let of_address = |(address, _): (&str, &str)| {
-        let service = services.find(address)?;
+        let service = cluster.health.named.find(address)?;
         let (group, name) = (&service.top, service.part(address)?.database.as_ref()?);
         let what = format!("{address}, the address of {name}, is in the group {group}");
         let why = format!(
@@ -24,5 +22,5 @@ pub(super) fn findings(cluster: Cluster<'_>) -> Vec<Finding> {
         let finding = Finding::new(83, Severity::Warning, what, why, fix).interrupting();
         Some(Finding { resources: vec![name.clone()], ..finding })
     };
-    with_primary(configuration).filter_map(of_address).collect()
+    with_primary(&cluster.cib.configuration).filter_map(of_address).collect()
 }
