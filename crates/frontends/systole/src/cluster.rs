@@ -168,6 +168,13 @@ fn join(invitation: &str, how: &How, skip_offline: bool, yes: bool) -> cluster::
 fn remove(node: &str, force: bool, skip_offline: bool, dry_run: bool) -> cluster::Result<()> {
     // a host can also be removed while no daemon runs here
     let now = Session::open(None).and_then(|mut session| Snapshot::of(&mut session));
+    if let Err(why) = &now {
+        eprintln!(
+            "Warning: cannot check whether {} has the only current copy of a database or disk: {}",
+            commands::plain(node),
+            commands::plain(why.message.lines().next().unwrap_or_default())
+        );
+    }
     let at_risk = now.map(|it| it.survey.only_known_on(node).join(", ")).unwrap_or_default();
     if !at_risk.is_empty() {
         eprintln!(
