@@ -52,9 +52,10 @@ pub fn warn_of_others(configuration: &Configuration, name: &str, node: &str) {
         {
             eprintln!(
                 "Warning: {id} stays on {node}, also when the primary moves. If clients reach {name} there, afterwards run:\n  \
-                 pcs constraint delete {}; pcs constraint colocation add {id} with Promoted {}",
+                 pcs constraint delete {}; pcs constraint colocation add {id} with Promoted {clone}; \
+                 pcs constraint order promote {clone} then start {id} symmetrical=false",
                 configuration.id(only),
-                ids::clone(name)
+                clone = ids::clone(name)
             );
         }
     }
