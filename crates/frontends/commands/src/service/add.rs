@@ -159,7 +159,7 @@ pub fn plan_with_members(
             && !members.is_empty()
         {
             return Err(refusal(format!(
-                "{0} runs on {actual}, so its new units would run there too, and their copies on {chosen} would be stopped: first run \
+                "{0} runs on {actual}, so its new units would run there too, and not on {chosen}: first run \
                  'systole service move {0} {chosen}', or omit --node",
                 plan.id
             )));

@@ -326,7 +326,10 @@ fn progress(roll: &Roll) -> Vec<String> {
 /// What the lines of the steps do not say.
 fn awaited(roll: &Roll, now: Option<&Snapshot>) -> Option<String> {
     let Some(now) = now else {
-        return Some(format!("the cluster is stopped on this node; {} leads the roll", roll.leader));
+        return Some(format!(
+            "the cluster is stopped on this node, or does not answer; {} leads the roll",
+            roll.leader
+        ));
     };
     if !now.live.quorate {
         return Some(
