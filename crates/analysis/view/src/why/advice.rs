@@ -68,15 +68,14 @@ impl Cause {
             ) => Risk::Interrupts,
             (
                 Cause::StopAll
+                | Cause::TargetRole { .. }
                 | Cause::FenceRace
                 | Cause::Unrunnable { unpromotable: None, .. }
                 | Cause::NoQuorum { .. }
                 | Cause::Node { state: NodeTrouble::Joining | NodeTrouble::Rolling, .. },
                 _,
             )
-            | (_, Remedy::Wait | Remedy::Manual | Remedy::AddFenceDevice | Remedy::Enable { .. }) => {
-                Risk::Safe
-            }
+            | (_, Remedy::Wait | Remedy::Manual | Remedy::AddFenceDevice) => Risk::Safe,
             // whatever opens a node to a resource can move it, or what depends on it
             _ => Risk::Interrupts,
         }
@@ -180,7 +179,7 @@ impl Cause {
                 "promoting a replica that is behind loses data. Find out why {constraint} was set, and whether {node} \
                  has the newest data, before you change it"
             ),
-            Cause::TargetRole { on, role } if role != "Stopped" => format!(
+            Cause::TargetRole { on, role, .. } if role != "Stopped" => format!(
                 "a second primary, or one that is behind, loses data. Find out why {on} is held back, and check its \
                  replication, before you change its target-role"
             ),

@@ -73,9 +73,21 @@ pub enum Cause {
         elsewhere: bool,
     },
     /// `target-role` of `on`, which is the resource or something around it.
-    TargetRole { on: String, role: String },
+    TargetRole {
+        on: String,
+        role: String,
+        /// It comes from a template or the defaults, so `on` has nothing to delete.
+        #[serde(skip)]
+        is_default: bool,
+    },
     /// `is-managed` or `maintenance` of `on`.
-    Unmanaged { on: String, setting: String },
+    Unmanaged {
+        on: String,
+        setting: String,
+        /// It comes from a template or the defaults, so `on` has nothing to delete.
+        #[serde(skip)]
+        is_default: bool,
+    },
     /// Fencing of the node cannot be relied on. `needed`: it has to be fenced now.
     Fencing { node: String, trouble: FenceTrouble, needed: bool },
     /// The node is fenced whenever it joins.
@@ -366,7 +378,7 @@ impl Cause {
             Cause::ClusterMaintenance => ("", "maintenance-mode"),
             Cause::StopAll => ("", "stop-all-resources"),
             Cause::TargetRole { on, .. } => (on.as_str(), "target-role"),
-            Cause::Unmanaged { on, setting } => (on.as_str(), setting.as_str()),
+            Cause::Unmanaged { on, setting, .. } => (on.as_str(), setting.as_str()),
             Cause::Node { node, state: NodeTrouble::Standby } => (node.as_str(), "standby"),
             Cause::Node { node, state: NodeTrouble::Maintenance } => (node.as_str(), "maintenance"),
             Cause::Banned { constraint, guard: None | Some(Guard::Replica), .. }
@@ -388,8 +400,15 @@ impl Cause {
                 Remedy::Quorum { missing, unblock: votes.is_some_and(|votes| votes.wait_for_all) }
             }
             Cause::Ticket { ticket, standby, .. } => Remedy::Ticket { ticket, standby },
-            Cause::TargetRole { on, role } => Remedy::Enable { resource: on, promote: role != "Stopped" },
-            Cause::Unmanaged { on, setting } => Remedy::Manage { resource: on, setting },
+            Cause::TargetRole { on, role, is_default: true } if role == "Stopped" => {
+                Remedy::Meta(on, "target-role", "Started".to_owned())
+            }
+            Cause::TargetRole { on, role, .. } => Remedy::Enable { resource: on, promote: role != "Stopped" },
+            Cause::Unmanaged { on, setting, is_default: true } => match &*setting {
+                "is-managed" => Remedy::Meta(on, "is-managed", "true".to_owned()),
+                _ => Remedy::Meta(on, "maintenance", "false".to_owned()),
+            },
+            Cause::Unmanaged { on, setting, .. } => Remedy::Manage { resource: on, setting },
             Cause::Node { node, state } => Remedy::Node { node, state },
             Cause::FencingAwaited { node, .. } | Cause::Fencing { node, needed: true, .. } => {
                 Remedy::ConfirmFenced { node }

@@ -2,16 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scheduler::model::{ActionId, Cause as Reason, Model, Name};
+use scheduler::model::{ActionId, Cause as Reason, Model, Name, ResourceId};
 use transition::{Cut, Violation};
 
 use super::{Cause, reasons};
 
 #[derive(Debug, Default)]
 pub(crate) struct Cuts {
-    causes: Vec<Cause>,
-    /// The actions that each cut has removed, with the index of their cause.
+    holds: Vec<Hold>,
+    /// The actions that each cut has removed, with the index of what holds them.
     actions: BTreeMap<ActionId, usize>,
+}
+
+/// Why the actions of one cut never run.
+#[derive(Debug)]
+pub(crate) struct Hold {
+    pub cause: Cause,
+    /// The resource whose action they wait for, if that action is not in the plan.
+    pub awaited: Option<ResourceId>,
 }
 
 impl Cuts {
@@ -23,26 +31,26 @@ impl Cuts {
             .flat_map(removed)
             .for_each(|id| by_key.entry(&model.actions[id].key).or_default().push(id));
         for cut in cuts {
-            let cause = match &cut.violation {
+            let hold = match &cut.violation {
                 Violation::Cycle { keys } => {
                     let steps = keys.iter().filter_map(|key| by_key.get(key)).map(Vec::as_slice);
-                    Some(cycle(model, &Vec::from_iter(steps)))
+                    Some(Hold { cause: cycle(model, &Vec::from_iter(steps)), awaited: None })
                 }
                 Violation::MissingTrigger { key, trigger } => {
                     by_key.get(key).into_iter().flatten().find_map(|id| missing_input(model, *id, trigger))
                 }
                 _ => None,
             };
-            let Some(cause) = cause else { continue };
-            found.actions.extend(removed(cut).map(|id| (id, found.causes.len())));
-            found.causes.push(cause);
+            let Some(hold) = hold else { continue };
+            found.actions.extend(removed(cut).map(|id| (id, found.holds.len())));
+            found.holds.push(hold);
         }
         found
     }
 
     /// Why the action never runs, if it was taken out for that reason.
-    pub fn holding(&self, action: ActionId) -> Option<&Cause> {
-        self.actions.get(&action).map(|index| &self.causes[*index])
+    pub fn holding(&self, action: ActionId) -> Option<&Hold> {
+        self.actions.get(&action).map(|index| &self.holds[*index])
     }
 }
 
@@ -51,19 +59,20 @@ fn removed(cut: &Cut) -> impl Iterator<Item = ActionId> {
 }
 
 /// `then` waits for the action with the key `trigger`, which is not in the plan.
-fn missing_input(model: &Model<'_>, then: ActionId, trigger: &Name) -> Option<Cause> {
+fn missing_input(model: &Model<'_>, then: ActionId, trigger: &Name) -> Option<Hold> {
     let mut inputs = model.actions[then].inputs.iter().map(|it| it.action);
     let first = inputs.find(|id| model.actions[*id].key == *trigger)?;
     let constraint = match model.reasons.of_relation(first, then) {
         Some(Reason::Order(index)) => model.cib.configuration.constraints.get(index as usize),
         _ => None,
     };
-    Some(Cause::Unrunnable {
+    let cause = Cause::Unrunnable {
         action: reasons::action(model, then),
         waits_for: Some(reasons::action(model, first)),
         constraint: constraint.map(|it| it.id().to_string()),
         unpromotable: None,
-    })
+    };
+    Some(Hold { cause, awaited: model.actions[first].resource })
 }
 
 /// Each step waits for the one before it, and the first for the last. A step has an action for each node that shares its key.

@@ -63,10 +63,10 @@ fn cause(it: &Cause) -> String {
         Cause::Ticket { ticket, elsewhere: true, .. } => format!("ticket {ticket} is held by another site"),
         Cause::Ticket { ticket, standby: false, .. } => format!("ticket {ticket} is not granted"),
         Cause::Ticket { ticket, standby: true, .. } => format!("ticket {ticket} is in standby"),
-        Cause::TargetRole { on, role } if role == "Stopped" => {
+        Cause::TargetRole { on, role, .. } if role == "Stopped" => {
             format!("{on} is disabled (target-role=Stopped)")
         }
-        Cause::TargetRole { on, role } => format!("{on} may not be promoted (target-role={role})"),
+        Cause::TargetRole { on, role, .. } => format!("{on} may not be promoted (target-role={role})"),
         Cause::Fencing { node, trouble, needed } => fencing(node, trouble, *needed),
         Cause::FencingLoop { node, details: FencingLoop { times, reason, kept_out } } => {
             let state = if *kept_out { ", and is kept out" } else { "" };
@@ -112,7 +112,7 @@ fn cause(it: &Cause) -> String {
                 "{resource} would have to start on another node first; only then does its agent say whether it can be promoted"
             )
         }
-        Cause::Unmanaged { on, setting } => {
+        Cause::Unmanaged { on, setting, .. } => {
             let value = if setting == "is-managed" { "false" } else { "true" };
             format!("{setting} of {on} is {value}: the cluster does not manage it")
         }
@@ -351,7 +351,7 @@ fn short(it: &Cause) -> String {
         Cause::PromotedLater { resource } => format!("the promotion of {resource} depends on its agent"),
         Cause::TargetRole { role, .. } if role == "Stopped" => "disabled".to_owned(),
         Cause::TargetRole { role, .. } => format!("target-role {role}"),
-        Cause::Unmanaged { on, setting } if setting == "maintenance" => format!("{on} in maintenance"),
+        Cause::Unmanaged { on, setting, .. } if setting == "maintenance" => format!("{on} in maintenance"),
         Cause::Unmanaged { on, .. } => format!("{on} unmanaged"),
         Cause::Node { node, state } => format!("{node} {}", node_word(*state)),
         Cause::FencingAwaited { node, .. } => format!("waits for fencing of {node}"),

@@ -54,6 +54,7 @@ fn settings() -> Cases {
     let group = |values: &[(&str, &str)]| {
         resources(format!(r#"<group id="G">{}{A}{}</group>"#, meta("G", values), dummy("B", "")))
     };
+    let default = |name, value, case| Case { defaults: meta("defaults", &[(name, value)]), ..case };
     let ticket = |tickets: &str| Case {
         constraints: r#"<rsc_ticket id="needs-berlin" rsc="A" ticket="berlin"/>"#.to_owned(),
         tickets: tickets.to_owned(),
@@ -66,6 +67,10 @@ fn settings() -> Cases {
         ("is-managed", "A", resources(dummy("A", &meta("A", &[("is-managed", "false")])))),
         ("is-managed of the group", "B", group(&[("is-managed", "false")])),
         ("maintenance of the resource", "A", resources(dummy("A", &meta("A", &[("maintenance", "true")])))),
+        ("target-role in the defaults", "A", default("target-role", "Stopped", Case::default())),
+        ("is-managed in the defaults", "A", default("is-managed", "false", Case::default())),
+        ("is-managed in the defaults, for a group", "A", default("is-managed", "false", group(&[]))),
+        ("maintenance in the defaults", "A", default("maintenance", "true", Case::default())),
         ("a ticket that is not granted", "A", ticket("")),
         ("a ticket that rests", "A", ticket(resting)),
     ]

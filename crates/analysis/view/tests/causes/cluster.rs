@@ -18,6 +18,8 @@ pub struct Case {
     pub options: String,
     pub resources: String,
     pub constraints: String,
+    /// The content of `rsc_defaults`.
+    pub defaults: String,
     /// What the configuration says of the nodes.
     pub nodes: [String; 2],
     /// Their membership.
@@ -35,6 +37,7 @@ impl Default for Case {
             options: pairs("o", &[("stonith-enabled", "false")]),
             resources: A.to_owned(),
             constraints: String::new(),
+            defaults: String::new(),
             nodes: Default::default(),
             members: [UP, UP],
             states: Default::default(),
@@ -75,7 +78,7 @@ impl Case {
     }
 
     fn text(&self) -> String {
-        let Case { options, resources, constraints, tickets, quorum, .. } = self;
+        let Case { options, resources, constraints, defaults, tickets, quorum, .. } = self;
         let node =
             |at: usize| format!(r#"<node id="{0}" uname="node{0}">{1}</node>"#, at + 1, self.nodes[at]);
         let state = |at: usize| {
@@ -88,7 +91,7 @@ impl Case {
 <nodes>{}{}</nodes><resources>{resources}</resources>
 <constraints>
 {constraints}
-</constraints></configuration><status>{}{}{tickets}</status></cib>"#,
+</constraints><rsc_defaults>{defaults}</rsc_defaults></configuration><status>{}{}{tickets}</status></cib>"#,
             node(0),
             node(1),
             state(0),

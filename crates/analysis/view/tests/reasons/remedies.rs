@@ -21,11 +21,9 @@ fn what_a_cause_says_helps(inputs: &[Input]) {
 }
 
 /// The cluster never runs these starts. `why` names the action that they wait for, but knows no change that helps.
-const WITHOUT_REMEDY: [(&str, &str); 2] = [
+const WITHOUT_REMEDY: [(&str, &str); 1] = [
     // the fencing of node1 waits for a stop there that is not in the plan
     ("seed-093", "seed-093: p0; seed-093: fence1 g1m0 g1m1 p3"),
-    // the start of the clone c0 cannot run
-    ("seed-341", "seed-341: c0p:0 c0p:1 c0p:2"),
 ];
 
 /// Resources without a cause, or with one that does not help.

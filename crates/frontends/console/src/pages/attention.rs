@@ -157,8 +157,11 @@ pub fn leftovers(scene: &Scene) -> Vec<Attention> {
     let mut all: Vec<Attention> = scene.health.wished.iter().map(|it| finding(it, scene)).collect();
     for resource in scene.shown.resources() {
         for (setting, value) in [("is-managed", false), ("maintenance", true)] {
-            let cause =
-                Cause::Unmanaged { on: scene.shown.id(resource).to_owned(), setting: setting.to_owned() };
+            let cause = Cause::Unmanaged {
+                on: scene.shown.id(resource).to_owned(),
+                setting: setting.to_owned(),
+                is_default: false,
+            };
             let is_set = scene.shown.meta(resource, setting).and_then(|it| cib::value::parse_boolean(&it))
                 == Some(value);
             if is_set && !scene.health.wished.iter().any(|it| it.cause == cause) {

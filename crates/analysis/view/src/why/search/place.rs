@@ -250,8 +250,8 @@ matches!(part.change, Change::Add(score) | Change::Set(score) if score.is_minus_
     /// Who asked for the role Stopped: `target-role`, or what a failure leads to.
     fn asked_to_stop(&self, resource: ResourceId) -> Option<Cause> {
         if scheduler::state::target_role(self.model, resource) == Some(Role::Stopped) {
-            let on = settings::holder(self.run, resource, "target-role");
-            return Some(Cause::TargetRole { on, role: "Stopped".to_owned() });
+            let (on, is_default) = settings::holder(self.run, resource, "target-role");
+            return Some(Cause::TargetRole { on, role: "Stopped".to_owned(), is_default });
         }
         let remote = self.model.resources[resource].remote_node;
         let leaving = remote.filter(|node| self.model.nodes[*node].attributes.contains_key("shutdown"));

@@ -56,8 +56,8 @@ impl Search<'_, '_> {
             return self.promote(leaf);
         }
         if let Some(Role::Unpromoted) = state::target_role(self.model, leaf) {
-            let on = settings::holder(self.run, leaf, "target-role");
-            return vec![here(Cause::TargetRole { on, role: "Unpromoted".to_owned() })];
+            let (on, is_default) = settings::holder(self.run, leaf, "target-role");
+            return vec![here(Cause::TargetRole { on, role: "Unpromoted".to_owned(), is_default })];
         }
         if !self.model.quorate && self.model.no_quorum_policy != NoQuorumPolicy::Ignore {
             return vec![here(self.no_quorum())];

@@ -20,16 +20,17 @@ pub(crate) fn unmanaged(run: &Run<'_>, leaf: ResourceId) -> Option<Cause> {
     };
     for (setting, word) in [("maintenance", true), ("is-managed", false)] {
         if says(setting, word) {
-            return Some(Cause::Unmanaged { on: holder(run, leaf, setting), setting: setting.to_owned() });
+            let (on, is_default) = holder(run, leaf, setting);
+            return Some(Cause::Unmanaged { on, setting: setting.to_owned(), is_default });
         }
     }
     let node = it.active_on.iter().find(|node| model.nodes[**node].maintenance)?;
     Some(Cause::Node { node: model.nodes[*node].name.to_string(), state: NodeTrouble::Maintenance })
 }
 
-/// The id of the element that holds a meta-attribute: the resource, or what is around it; the resource if it comes
-/// from a template or the defaults, since it can be overruled there.
-pub(super) fn holder(run: &Run<'_>, leaf: ResourceId, name: &str) -> String {
+/// The id of the element that holds a meta-attribute: the resource, or what is around it. The flag is set if the value
+/// comes from a template or the defaults. The id is then the resource's, since the value can be overruled there.
+pub(super) fn holder(run: &Run<'_>, leaf: ResourceId, name: &str) -> (String, bool) {
     let model = &run.model;
     let configured = &model.cib.configuration.resources;
     let around = std::iter::successors(Some(leaf), |id| model.resources[*id].parent);
@@ -40,8 +41,10 @@ pub(super) fn holder(run: &Run<'_>, leaf: ResourceId, name: &str) -> String {
         cib::nvpair::unpack(&it.meta, &cib::rule::RuleInput::at(run.now), None, &mut values);
         values.contains(name)
     };
-    let found = elements.iter().find(holds).or(elements.first());
-    found.map_or_else(|| model.resources[leaf].configured_id.to_string(), |it| it.id.to_string())
+    let found = elements.iter().find(holds);
+    let element = found.or(elements.first());
+    let id = element.map_or_else(|| model.resources[leaf].configured_id.to_string(), |it| it.id.to_string());
+    (id, found.is_none() && element.is_some())
 }
 
 /// Whether it is a bundle whose replicas all use one port of their host, so that `replicas-per-host` has no effect.

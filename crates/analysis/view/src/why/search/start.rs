@@ -110,8 +110,11 @@ impl Search<'_, '_> {
 
     /// What of the action itself makes it impossible.
     fn own_reason(&mut self, leaf: ResourceId, id: ActionId, constraint: Option<u32>) -> Vec<Obstacle> {
-        if let Some(cause) = self.run.cuts.holding(id) {
-            return vec![here(cause.clone())];
+        if let Some(hold) = self.run.cuts.holding(id) {
+            // an unmanaged group or clone has no actions in the plan, but its managed members wait for them
+            let collective = hold.awaited.filter(|it| !self.model.resources[*it].is_primitive());
+            let unmanaged = collective.and_then(|it| super::unmanaged(self.run, it));
+            return vec![here(unmanaged.unwrap_or_else(|| hold.cause.clone()))];
         }
         let action = &self.model.actions[id];
         if self.run.causes.get(&id).is_some_and(|causes| causes.contains(&Reason::NoQuorum)) {
