@@ -16,15 +16,35 @@ fn what_a_cause_says_helps(inputs: &[Input]) {
     let inputs = Vec::from_iter(test_data::sample::every(8, inputs));
     let wrong =
         test_data::sample::problems(&inputs, |it| Some(unsolved(it).join("; ")).filter(|it| !it.is_empty()));
-    let known = WITHOUT_REMEDY.iter().filter(|(name, _)| inputs.iter().any(|it| it.name == *name));
-    test_data::assert_known_differences(&wrong, &Vec::from_iter(known.map(|(_, line)| *line)).join("\n"));
+    let is_played = |line: &&str| inputs.iter().any(|it| line.split(':').next() == Some(&it.name));
+    let known = Vec::from_iter(WITHOUT_REMEDY.lines().filter(is_played));
+    test_data::assert_known_differences(&wrong, &known.join("\n"));
 }
 
-/// The cluster never runs these starts. `why` names the action that they wait for, but knows no change that helps.
-const WITHOUT_REMEDY: [(&str, &str); 1] = [
-    // the fencing of node1 waits for a stop there that is not in the plan
-    ("seed-093", "seed-093: p0; seed-093: fence1 g1m0 g1m1 p3"),
-];
+/// The cluster never runs these actions. `why` names what they wait for, but knows no change that helps. Pacemaker's transition
+/// fails too, except in seed-290 (`crates/dev/compare/tests/differences.txt`).
+const WITHOUT_REMEDY: &str = "
+# a cycle of guest3, p4 and vm3, after the earlier remedies
+seed-054: vm3
+# the fencing of node1 waits for a stop there that is not in the plan
+seed-093: p0; seed-093: fence1 g1m0 g1m1 p3
+# once the ticket is granted, fence0 waits for the end of a stop of g1 that is not in the plan
+seed-194: fence0
+# a cycle inside the cloned group c1g
+seed-198: c0p:0 c0p:2 c1gm0:1 c1gm0:2 fence0 fence1 fence92:0 fence92:1 u3-podman-0 u3-podman-1 u3p:0 u3p:1
+# p2 is promoted twice, and one of the two nodes is still joining
+seed-220: p0 p2
+# a cycle of p0 and the connection remote1, which is active twice
+seed-255: p0 p3; seed-255: remote1
+# a cycle of guest4 and its machine
+seed-267: g0m2; seed-267: c1p:4 vm4
+# a cycle of c0g, guest1 and its machine, once c0gm0 is managed
+seed-290: c0gm0:3
+# the starts of the connections u3-1 and u3-2 are not in the plan
+seed-319: u3p:0; seed-319: u3p:2; seed-319: u3p:1
+# guest1 waits for a start of its machine that is not in the plan
+seed-391: c4gm1:2; seed-391: c4gm0:0 c4gm0:2 c4gm0:3 c4gm0:4 c4gm1:0 c4gm1:3 c4gm1:4 c4gm2:0 c4gm2:3 c4gm2:4
+";
 
 /// Resources without a cause, or with one that does not help.
 fn unsolved(Input { name, text }: &Input) -> Vec<String> {
