@@ -21,12 +21,9 @@ impl Target for Cib {
                 missing.iter().filter(|_| !unblock).for_each(|node| start(cib, node));
             }
             Remedy::Ticket { ticket, .. } => grant(cib, ticket),
-            Remedy::Enable { resource, promote } => {
-                set_meta(cib, resource, "target-role", if *promote { "Promoted" } else { "Started" });
-            }
-            Remedy::Manage { resource, setting } => {
-                set_meta(cib, resource, setting, if setting == "is-managed" { "true" } else { "false" });
-            }
+            Remedy::Enable { resource, promote: true } => set_meta(cib, resource, "target-role", "Promoted"),
+            Remedy::Enable { resource, promote: false } => remove_meta(cib, resource, "target-role"),
+            Remedy::Manage { resource, setting } => remove_meta(cib, resource, setting),
             Remedy::Node { node, state } => bring_back(cib, node, *state),
             Remedy::ConfirmFenced { node } => {
                 mark_fenced(cib, node);
@@ -138,6 +135,13 @@ fn resource_mut<'c>(resources: &'c mut [Resource], id: &str) -> Option<&'c mut R
 fn set_meta(cib: &mut Cib, resource: &str, name: &str, value: &str) {
     if let Some(found) = resource_mut(&mut configuration(cib).resources, resource) {
         set(&mut found.meta, name, value);
+    }
+}
+
+/// The resource then inherits the value of its parent, its template or the defaults, which may still be in the way.
+fn remove_meta(cib: &mut Cib, resource: &str, name: &str) {
+    if let Some(found) = resource_mut(&mut configuration(cib).resources, resource) {
+        remove(&mut found.meta, name);
     }
 }
 

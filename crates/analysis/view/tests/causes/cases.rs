@@ -55,6 +55,13 @@ fn settings() -> Cases {
         resources(format!(r#"<group id="G">{}{A}{}</group>"#, meta("G", values), dummy("B", "")))
     };
     let default = |name, value, case| Case { defaults: meta("defaults", &[(name, value)]), ..case };
+    let twice = |name, value| default(name, value, resources(dummy("A", &meta("A", &[(name, value)]))));
+    let stopped = |id| meta(id, &[("target-role", "Stopped")]);
+    let stopped_twice = format!(r#"<group id="G">{}{}</group>"#, stopped("G"), dummy("A", &stopped("A")));
+    let from_template = format!(
+        r#"<template id="T" class="ocf" provider="heartbeat" type="Dummy">{}</template><primitive id="A" template="T"/>"#,
+        stopped("T")
+    );
     let ticket = |tickets: &str| Case {
         constraints: r#"<rsc_ticket id="needs-berlin" rsc="A" ticket="berlin"/>"#.to_owned(),
         tickets: tickets.to_owned(),
@@ -71,6 +78,11 @@ fn settings() -> Cases {
         ("is-managed in the defaults", "A", default("is-managed", "false", Case::default())),
         ("is-managed in the defaults, for a group", "A", default("is-managed", "false", group(&[]))),
         ("maintenance in the defaults", "A", default("maintenance", "true", Case::default())),
+        ("target-role in a template", "A", resources(from_template)),
+        ("target-role of the resource and of its group", "A", resources(stopped_twice)),
+        ("target-role of the resource and in the defaults", "A", twice("target-role", "Stopped")),
+        ("is-managed of the resource and in the defaults", "A", twice("is-managed", "false")),
+        ("maintenance of the resource and in the defaults", "A", twice("maintenance", "true")),
         ("a ticket that is not granted", "A", ticket("")),
         ("a ticket that rests", "A", ticket(resting)),
     ]
